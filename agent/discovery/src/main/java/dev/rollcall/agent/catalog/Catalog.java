@@ -25,7 +25,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -34,6 +33,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -407,11 +407,11 @@ public final class Catalog {
 
     /** A query, run on the catalog's thread. */
     private final class Search {
-        private final Expression filter;
+        private final Expression<Instance> filter;
         private final @Nullable InstanceIndex index;
         private final Runnable deadline;
 
-        Search(Expression filter, @Nullable InstanceIndex index, Runnable deadline) {
+        Search(Expression<Instance> filter, @Nullable InstanceIndex index, Runnable deadline) {
             this.filter = filter;
             this.index = index;
             this.deadline = deadline;
@@ -426,16 +426,11 @@ public final class Catalog {
                 services.addAll(select(all, this::matches));
             } else {
                 indexed.increment();
-                SortedMap<String, List<Instance>> byService = new TreeMap<>();
-                for (Instance instance : matching(candidates)) {
-                    byService
-                            .computeIfAbsent(instance.service(), name -> new ArrayList<>())
-                            .add(instance);
-                }
-                byService.forEach((name, instances) -> {
-                    instances.sort(Comparator.comparing(Instance::id));
-                    services.add(snapshot.service(name).with(instances));
-                });
+                matching(candidates).stream()
+                        .sorted(Comparator.comparing(Instance::id))
+                        .collect(Collectors.groupingBy(Instance::service, TreeMap::new, Collectors.toList()))
+                        .forEach((name, instances) ->
+                                services.add(snapshot.service(name).with(instances)));
             }
             return new Selection(services, snapshot.version(), snapshot.isIncomplete());
         }
@@ -457,14 +452,14 @@ public final class Catalog {
                 updateLater();
                 return null;
             }
-            Expression expression = index.indexed(filter);
+            Expression<Instance> expression = index.indexed(filter);
             return expression != null && (index.size() <= SMALL_INDEX || isSelective(expression, all, index.size()))
                     ? index.find(expression)
                     : null;
         }
 
         /** Whether the expression matches only few instances of an evenly spaced sample. */
-        private boolean isSelective(Expression expression, List<ServiceView> all, int size) {
+        private boolean isSelective(Expression<Instance> expression, List<ServiceView> all, int size) {
             int step = size / SAMPLE;
             int skipped = 0;
             int matches = 0;

@@ -123,17 +123,9 @@ final class IndexStarter {
     /** Stops the index asynchronously, even if it is still starting. */
     synchronized void close() {
         closed = true;
-        CompletableFuture<InstanceIndex> last = attempt;
-        if (last != null) {
-            new Thread(() -> stop(last), "catalog-stop").start();
-        }
-    }
-
-    private static void stop(CompletableFuture<InstanceIndex> last) {
-        @Nullable
-        InstanceIndex index = last.handle((started, failure) -> started).join();
-        if (index != null) {
-            index.close();
+        if (attempt != null) {
+            var unused =
+                    attempt.thenAcceptAsync(InstanceIndex::close, stop -> new Thread(stop, "catalog-stop").start());
         }
     }
 }

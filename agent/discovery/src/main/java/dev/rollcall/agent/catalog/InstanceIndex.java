@@ -27,13 +27,13 @@ public interface InstanceIndex {
 
     /** Returns the part of a filter that the index can evaluate; null if there is none. */
     @Nullable
-    Expression indexed(Expression filter);
+    Expression<Instance> indexed(Expression<Instance> filter);
 
     /**
      * Returns a superset of the instances that match an expression of {@link #indexed}, in no particular
      * order.
      */
-    List<Instance> find(Expression expression);
+    List<Instance> find(Expression<Instance> expression);
 
     void close();
 }

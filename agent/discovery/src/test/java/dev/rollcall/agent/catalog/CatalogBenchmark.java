@@ -73,8 +73,8 @@ public final class CatalogBenchmark {
                 ManagementFactory.getThreadMXBean().getThreadCount() - threads);
         out.println("| Filter | Found | All instances, p50 us | Index, p50 us |\n|---|---|---|---|");
         for (Map.Entry<String, String> named : FILTERS.entrySet()) {
-            Expression filter = Filter.parse(named.getValue());
-            Expression indexed = index.indexed(filter);
+            Expression<Instance> filter = Filter.parse(named.getValue());
+            Expression<Instance> indexed = index.indexed(filter);
             IntSupplier scan = () -> (int) snapshot.services().stream()
                     .flatMap(view -> view.instances().stream())
                     .filter(instance -> filter.test(instance, CatalogBenchmark::noLimit))

@@ -73,12 +73,12 @@ class IndexEqualsFilterTest {
 
     /** @return whether the index supports the filter */
     private static boolean check(Reference reference, Set<Instance> all, InstanceIndex index) {
-        Expression filter = Filter.parse(reference.text());
+        Expression<Instance> filter = Filter.parse(reference.text());
         Set<Instance> expected = all.stream()
                 .filter(instance -> reference.passes().test(InstanceRecord.encode(instance)))
                 .collect(Collectors.toSet());
         assertEquals(expected, passing(filter, all), reference.text());
-        Expression expression = index.indexed(filter);
+        Expression<Instance> expression = index.indexed(filter);
         if (expression == null) {
             return false;
         }
@@ -88,7 +88,7 @@ class IndexEqualsFilterTest {
         return true;
     }
 
-    private static Set<Instance> passing(Expression filter, Set<Instance> instances) {
+    private static Set<Instance> passing(Expression<Instance> filter, Set<Instance> instances) {
         return instances.stream()
                 .filter(instance -> filter.test(instance, () -> {}))
                 .collect(Collectors.toSet());

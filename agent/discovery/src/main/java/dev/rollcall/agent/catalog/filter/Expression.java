@@ -7,20 +7,20 @@ import java.util.List;
  * Condition of a filter. The records are the parts that an index can evaluate. Negated operators ({@code !=}, {@code not in}, ..)
  * invert the plain operator, also for a missing metadata key. On a missing key only {@code is empty} is true.
  */
-public interface Expression {
+public interface Expression<T> {
     /**
-     * Whether an instance matches. The time is linear in the size of its record.
+     * Whether a record matches. The time is linear in its size.
      *
      * @param checkpoint called before each test and while a regular expression reads a long text; it may throw to abort
      */
-    boolean test(Instance instance, Runnable checkpoint);
+    boolean test(T item, Runnable checkpoint);
 
     /** True if all operands are true. */
-    record And(List<Expression> operands) implements Expression {
+    record And<T>(List<Expression<T>> operands) implements Expression<T> {
         @Override
-        public boolean test(Instance instance, Runnable checkpoint) {
-            for (Expression operand : operands) {
-                if (!operand.test(instance, checkpoint)) {
+        public boolean test(T item, Runnable checkpoint) {
+            for (Expression<T> operand : operands) {
+                if (!operand.test(item, checkpoint)) {
                     return false;
                 }
             }
@@ -29,11 +29,11 @@ public interface Expression {
     }
 
     /** True if at least one operand is true. */
-    record Or(List<Expression> operands) implements Expression {
+    record Or<T>(List<Expression<T>> operands) implements Expression<T> {
         @Override
-        public boolean test(Instance instance, Runnable checkpoint) {
-            for (Expression operand : operands) {
-                if (operand.test(instance, checkpoint)) {
+        public boolean test(T item, Runnable checkpoint) {
+            for (Expression<T> operand : operands) {
+                if (operand.test(item, checkpoint)) {
                     return true;
                 }
             }
@@ -41,8 +41,12 @@ public interface Expression {
         }
     }
 
+    default Expression<T> negate() {
+        return (item, checkpoint) -> !test(item, checkpoint);
+    }
+
     /** Text equality. */
-    record TextEqual(Selector selector, String value) implements Expression {
+    record TextEqual(Selector selector, String value) implements Expression<Instance> {
         @Override
         public boolean test(Instance instance, Runnable checkpoint) {
             checkpoint.run();
@@ -51,7 +55,7 @@ public interface Expression {
     }
 
     /** Number equality. */
-    record NumberEqual(Field field, long value) implements Expression {
+    record NumberEqual(Field field, long value) implements Expression<Instance> {
         @Override
         public boolean test(Instance instance, Runnable checkpoint) {
             checkpoint.run();
@@ -60,7 +64,7 @@ public interface Expression {
     }
 
     /** True if a text contains the value, the tags include it, or the metadata has it as a key. */
-    record Contains(Selector selector, String value) implements Expression {
+    record Contains(Selector selector, String value) implements Expression<Instance> {
         @Override
         public boolean test(Instance instance, Runnable checkpoint) {
             checkpoint.run();

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.catalog.filter;
 
+import dev.rollcall.registry.model.Instance;
+
 /**
  * Parses a condition on instances, such as {@code zone == "eu-1" and tags contains "blue"}. The syntax is that of Consul
  * filters; the fields are those of the instance JSON.
@@ -19,7 +21,7 @@ public final class Filter {
      *
      * @throws FilterException if it is malformed, names an unknown field, or exceeds a limit
      */
-    public static Expression parse(String text) {
+    public static Expression<Instance> parse(String text) {
         return parse(text, new InstanceFields());
     }
 
@@ -28,7 +30,7 @@ public final class Filter {
      *
      * @throws FilterException see {@link #parse(String)}
      */
-    public static <S, E> E parse(String text, FilterFields<S, E> fields) {
+    public static <S, T> Expression<T> parse(String text, FilterFields<S, T> fields) {
         if (text.length() > MAX_LENGTH) {
             throw new FilterException(MAX_LENGTH + 1, "longer than " + MAX_LENGTH + " characters");
         }

@@ -7,9 +7,9 @@ import java.util.List;
  * Fields and tests of one type of record. The parser calls it for each part of a filter.
  *
  * @param <S> a selector: a field, or a part of it
- * @param <E> a condition on a record
+ * @param <T> a record
  */
-public interface FilterFields<S, E> {
+public interface FilterFields<S, T> {
     /** Operators without their negated forms. */
     enum Operator {
         EQUAL,
@@ -52,22 +52,16 @@ public interface FilterFields<S, E> {
     void require(S selector, Operator operator, int position);
 
     /** @param position position of the value, for error messages */
-    E equal(S selector, String value, int position);
+    Expression<T> equal(S selector, String value, int position);
 
-    E contains(S selector, String value);
+    Expression<T> contains(S selector, String value);
 
-    E matches(S selector, Pattern pattern);
+    Expression<T> matches(S selector, Pattern pattern);
 
-    E empty(S selector);
+    Expression<T> empty(S selector);
 
     /** Returns the test for a negated operator, such as {@code !=} or {@code not in}. */
-    default E negated(S selector, E test) {
-        return not(test);
+    default Expression<T> negated(Expression<T> test) {
+        return test.negate();
     }
-
-    E not(E operand);
-
-    E and(List<E> operands);
-
-    E or(List<E> operands);
 }

@@ -2,12 +2,13 @@ package dev.rollcall.agent.catalog.filter;
 
 import com.google.re2j.Pattern;
 import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.model.Instance;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /** Fields of instance records, as {@link Expression}s. */
-final class InstanceFields implements FilterFields<Selector, Expression> {
+final class InstanceFields implements FilterFields<Selector, Instance> {
     @Override
     public Selector selector(List<String> path, int position) {
         if (path.get(0).equals(Field.META.path) && path.size() > 1) {
@@ -45,7 +46,7 @@ final class InstanceFields implements FilterFields<Selector, Expression> {
     }
 
     @Override
-    public Expression equal(Selector selector, String value, int position) {
+    public Expression<Instance> equal(Selector selector, String value, int position) {
         if (selector.kind() == Kind.TEXT) {
             return new Expression.TextEqual(selector, selector.field() == Field.SERVICE ? Labels.of(value) : value);
         }
@@ -57,13 +58,13 @@ final class InstanceFields implements FilterFields<Selector, Expression> {
     }
 
     @Override
-    public Expression contains(Selector selector, String value) {
+    public Expression<Instance> contains(Selector selector, String value) {
         return new Expression.Contains(selector, value);
     }
 
     /** True if a regular expression matches a part of a text. */
     @Override
-    public Expression matches(Selector selector, Pattern pattern) {
+    public Expression<Instance> matches(Selector selector, Pattern pattern) {
         return (instance, checkpoint) -> {
             checkpoint.run();
             return selector.hasText(
@@ -75,7 +76,7 @@ final class InstanceFields implements FilterFields<Selector, Expression> {
 
     /** True if a text, the tags or the metadata are empty, or if the metadata key is missing. */
     @Override
-    public Expression empty(Selector selector) {
+    public Expression<Instance> empty(Selector selector) {
         return (instance, checkpoint) -> {
             checkpoint.run();
             return switch (selector.kind()) {
@@ -84,20 +85,5 @@ final class InstanceFields implements FilterFields<Selector, Expression> {
                 default -> !selector.hasText(instance, text -> !text.isEmpty());
             };
         };
-    }
-
-    @Override
-    public Expression not(Expression operand) {
-        return (instance, checkpoint) -> !operand.test(instance, checkpoint);
-    }
-
-    @Override
-    public Expression and(List<Expression> operands) {
-        return new Expression.And(operands);
-    }
-
-    @Override
-    public Expression or(List<Expression> operands) {
-        return new Expression.Or(operands);
     }
 }

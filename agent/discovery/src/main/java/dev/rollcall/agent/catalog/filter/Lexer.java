@@ -3,11 +3,18 @@ package dev.rollcall.agent.catalog.filter;
 import dev.rollcall.agent.catalog.filter.Token.Kind;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Splits a filter into tokens. */
 final class Lexer {
     private static final String QUOTING_HINT =
             "use double quotes for values other than words and numbers, and for keys: meta[\"app-version\"]";
+
+    private static final Pattern WORD = Pattern.compile("[a-zA-Z][\\w/]*");
+    private static final Pattern DIGITS = Pattern.compile("\\d+");
+    /** Has no leading zero, and ends before a space, a closing parenthesis or the end of the filter. */
+    private static final Pattern NUMBER = Pattern.compile("-?((0|[1-9]\\d*)(\\.\\d+)?|\\.\\d+)(?=[ \t\r\n)]|\\z)");
 
     private final String text;
     private final List<Token> tokens = new ArrayList<>();
@@ -21,14 +28,18 @@ final class Lexer {
     List<Token> split() {
         while (at < text.length()) {
             char next = text.charAt(at);
-            if (isSpace(next)) {
+            if (" \t\r\n".indexOf(next) >= 0) {
                 at++;
             } else if (next == '"' || next == '`') {
                 string(next);
-            } else if (isLetter(next)) {
-                word();
-            } else if (isDigit(next) || next == '-') {
-                number();
+            } else if (read(Kind.WORD, WORD)) {
+                if (text.startsWith("-", at)) {
+                    throw new FilterException(at + 1, "unexpected '-': " + QUOTING_HINT);
+                }
+            } else if (next == '-' || (next >= '0' && next <= '9')) {
+                if (!read(Kind.NUMBER, NUMBER)) {
+                    throw new FilterException(at + 1, "invalid number: " + QUOTING_HINT);
+                }
             } else {
                 symbol(next);
             }
@@ -55,48 +66,21 @@ final class Lexer {
                     "unexpected '" + text.substring(at, text.offsetByCodePoints(at, 1)) + "': " + QUOTING_HINT);
         }
         add(Kind.SYMBOL, text.substring(start, at), start);
-        if (next == '.' && at < text.length() && isDigit(text.charAt(at))) {
+        if (next == '.') {
             // A metadata key that consists of digits, not a number: meta.7
-            int key = at;
-            skipDigits();
-            add(Kind.WORD, text.substring(key, at), key);
+            read(Kind.WORD, DIGITS);
         }
     }
 
-    private void word() {
-        int start = at;
-        while (at < text.length() && isWordPart(text.charAt(at))) {
-            at++;
+    /** Adds a token if the text continues with this pattern. */
+    private boolean read(Kind kind, Pattern pattern) {
+        Matcher token = pattern.matcher(text).region(at, text.length());
+        boolean found = token.lookingAt();
+        if (found) {
+            add(kind, token.group(), at);
+            at = token.end();
         }
-        if (text.startsWith("-", at)) {
-            throw new FilterException(at + 1, "unexpected '-': " + QUOTING_HINT);
-        }
-        add(Kind.WORD, text.substring(start, at), start);
-    }
-
-    private void number() {
-        int start = at;
-        if (text.charAt(at) == '-') {
-            at++;
-        }
-        int digits = at;
-        skipDigits();
-        boolean leadingZero = at - digits > 1 && text.charAt(digits) == '0';
-        if (at + 1 < text.length() && text.charAt(at) == '.' && isDigit(text.charAt(at + 1))) {
-            at++;
-            skipDigits();
-        }
-        boolean ends = at == text.length() || isSpace(text.charAt(at)) || text.charAt(at) == ')';
-        if (at == digits || leadingZero || !ends) {
-            throw new FilterException(start + 1, "invalid number: " + QUOTING_HINT);
-        }
-        add(Kind.NUMBER, text.substring(start, at), start);
-    }
-
-    private void skipDigits() {
-        while (at < text.length() && isDigit(text.charAt(at))) {
-            at++;
-        }
+        return found;
     }
 
     /** Reads a quoted string. Backquotes have no escapes, double quotes do. */
@@ -147,21 +131,5 @@ final class Lexer {
             at++;
         }
         return (char) code;
-    }
-
-    private static boolean isSpace(char c) {
-        return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-    }
-
-    private static boolean isLetter(char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-    }
-
-    private static boolean isDigit(char c) {
-        return c >= '0' && c <= '9';
-    }
-
-    private static boolean isWordPart(char c) {
-        return isLetter(c) || isDigit(c) || c == '_' || c == '/';
     }
 }

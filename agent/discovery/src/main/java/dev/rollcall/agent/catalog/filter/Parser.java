@@ -19,26 +19,26 @@ import java.util.function.Supplier;
  * </pre>
  *
  * @param <S> see {@link FilterFields}
- * @param <E> see {@link FilterFields}
+ * @param <T> see {@link FilterFields}
  */
-final class Parser<S, E> {
+final class Parser<S, T> {
     private static final String OPERATORS = "==, !=, contains, matches, in or is empty";
 
     private final List<Token> tokens;
-    private final FilterFields<S, E> fields;
+    private final FilterFields<S, T> fields;
     private final RegexCompiler regexes = new RegexCompiler();
     private int at;
     private int depth;
     private int tests;
 
-    private Parser(List<Token> tokens, FilterFields<S, E> fields) {
+    private Parser(List<Token> tokens, FilterFields<S, T> fields) {
         this.tokens = tokens;
         this.fields = fields;
     }
 
-    static <S, E> E parse(List<Token> tokens, FilterFields<S, E> fields) {
-        Parser<S, E> parser = new Parser<>(tokens, fields);
-        E whole = parser.or();
+    static <S, T> Expression<T> parse(List<Token> tokens, FilterFields<S, T> fields) {
+        Parser<S, T> parser = new Parser<>(tokens, fields);
+        Expression<T> whole = parser.or();
         Token rest = parser.peek();
         if (rest.kind() != Token.Kind.END) {
             throw expected(rest, "'and', 'or' or the end");
@@ -46,32 +46,33 @@ final class Parser<S, E> {
         return whole;
     }
 
-    private E or() {
-        return joined("or", this::and, fields::or);
+    private Expression<T> or() {
+        return joined("or", this::and, Expression.Or::new);
     }
 
-    private E and() {
-        return joined("and", this::not, fields::and);
+    private Expression<T> and() {
+        return joined("and", this::not, Expression.And::new);
     }
 
-    private E joined(String word, Supplier<E> operand, Function<List<E>, E> join) {
-        List<E> operands = new ArrayList<>();
+    private Expression<T> joined(
+            String word, Supplier<Expression<T>> operand, Function<List<Expression<T>>, Expression<T>> join) {
+        List<Expression<T>> operands = new ArrayList<>();
         do {
             operands.add(operand.get());
         } while (skip(word));
         return operands.size() == 1 ? operands.get(0) : join.apply(List.copyOf(operands));
     }
 
-    private E not() {
+    private Expression<T> not() {
         Token first = peek();
         if (skip("not")) {
-            return fields.not(nested(first, this::not));
+            return nested(first, this::not).negate();
         }
         if (!first.isSymbol("(")) {
             return test();
         }
         at++;
-        E inner = nested(first, this::or);
+        Expression<T> inner = nested(first, this::or);
         Token closing = next();
         if (!closing.isSymbol(")")) {
             throw expected(closing, "'and', 'or' or the ')' for character " + first.position());
@@ -79,17 +80,17 @@ final class Parser<S, E> {
         return inner;
     }
 
-    private E nested(Token opening, Supplier<E> inner) {
+    private Expression<T> nested(Token opening, Supplier<Expression<T>> inner) {
         depth++;
         if (depth > Filter.MAX_DEPTH) {
             throw new FilterException(opening.position(), "nested more than " + Filter.MAX_DEPTH + " levels deep");
         }
-        E expression = inner.get();
+        Expression<T> expression = inner.get();
         depth--;
         return expression;
     }
 
-    private E test() {
+    private Expression<T> test() {
         Token first = peek();
         tests++;
         if (tests > Filter.MAX_TESTS) {
@@ -107,12 +108,12 @@ final class Parser<S, E> {
     }
 
     /** Parses the operator after a selector, and its value. */
-    private E test(S selector) {
+    private Expression<T> test(S selector) {
         Token operator = next();
         if (operator.isSymbol("==") || operator.isSymbol("!=")) {
             fields.require(selector, Operator.EQUAL, operator.position());
             int position = peek().position();
-            return negatedIf(operator.isSymbol("!="), selector, fields.equal(selector, value(), position));
+            return negatedIf(operator.isSymbol("!="), fields.equal(selector, value(), position));
         }
         if (operator.isWord("is")) {
             boolean negated = skip("not");
@@ -121,19 +122,19 @@ final class Parser<S, E> {
                 throw expected(word, negated ? "'empty'" : "'empty' or 'not empty'");
             }
             fields.require(selector, Operator.IS_EMPTY, operator.position());
-            return negatedIf(negated, selector, fields.empty(selector));
+            return negatedIf(negated, fields.empty(selector));
         }
         if (operator.isWord("not")) {
             Token negated = next();
             if (!negated.isWord("contains") && !negated.isWord("matches")) {
                 throw expected(negated, "'contains', 'matches' or 'in'");
             }
-            return fields.negated(selector, containsOrMatches(selector, negated));
+            return fields.negated(containsOrMatches(selector, negated));
         }
         return containsOrMatches(selector, operator);
     }
 
-    private E containsOrMatches(S selector, Token operator) {
+    private Expression<T> containsOrMatches(S selector, Token operator) {
         if (operator.isWord("contains")) {
             fields.require(selector, Operator.CONTAINS, operator.position());
             return fields.contains(selector, value());
@@ -146,15 +147,15 @@ final class Parser<S, E> {
         throw expected(operator, "an operator: " + OPERATORS);
     }
 
-    private E in(String value, boolean negated) {
+    private Expression<T> in(String value, boolean negated) {
         Token first = peek();
         S selector = selector(first, operand("a field: " + fields.names()));
         fields.require(selector, Operator.CONTAINS, first.position());
-        return negatedIf(negated, selector, fields.contains(selector, value));
+        return negatedIf(negated, fields.contains(selector, value));
     }
 
-    private E negatedIf(boolean negated, S selector, E test) {
-        return negated ? fields.negated(selector, test) : test;
+    private Expression<T> negatedIf(boolean negated, Expression<T> test) {
+        return negated ? fields.negated(test) : test;
     }
 
     private String value() {

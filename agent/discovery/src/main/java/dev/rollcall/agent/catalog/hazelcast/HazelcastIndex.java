@@ -148,12 +148,12 @@ public final class HazelcastIndex implements InstanceIndex {
     }
 
     @Override
-    public @Nullable Expression indexed(Expression filter) {
+    public @Nullable Expression<Instance> indexed(Expression<Instance> filter) {
         return IndexPredicates.indexed(filter);
     }
 
     @Override
-    public List<Instance> find(Expression expression) {
+    public List<Instance> find(Expression<Instance> expression) {
         return map.localKeySet(IndexPredicates.predicate(expression)).stream()
                 .map(entries::get)
                 .filter(Objects::nonNull)

@@ -53,7 +53,7 @@ class FilterTest {
                     .build());
 
     private static String evaluate(String text) {
-        Expression filter;
+        Expression<Instance> filter;
         try {
             filter = Filter.parse(text);
         } catch (FilterException malformed) {
@@ -244,7 +244,7 @@ class FilterTest {
                 throw new IllegalStateException("enough");
             }
         };
-        Expression filter = Filter.parse("zone matches \"(a|b)*c\"");
+        Expression<Instance> filter = Filter.parse("zone matches \"(a|b)*c\"");
         assertThrows(IllegalStateException.class, () -> filter.test(instance, limit));
     }
 
@@ -307,7 +307,7 @@ class FilterTest {
             }
             String text = String.join(random.nextInt(5) == 0 ? "" : " ", words);
             try {
-                Expression filter = Filter.parse(text);
+                Expression<Instance> filter = Filter.parse(text);
                 RECORDS.forEach(record -> filter.test(record, FilterTest::noLimit));
                 parsed++;
             } catch (FilterException refused) {

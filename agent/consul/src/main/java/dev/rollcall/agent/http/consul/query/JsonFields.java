@@ -2,6 +2,7 @@ package dev.rollcall.agent.http.consul.query;
 
 import com.google.re2j.Pattern;
 import dev.rollcall.agent.base.Booleans;
+import dev.rollcall.agent.catalog.filter.Expression;
 import dev.rollcall.agent.catalog.filter.FilterException;
 import dev.rollcall.agent.catalog.filter.FilterFields;
 import dev.rollcall.agent.catalog.filter.InterruptibleText;
@@ -16,13 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Evaluates filters on the JSON objects of responses, as Consul does. A selector that passes through a list, such as
  * {@code Checks.Status}, matches if any element of the list does, also with a negated operator.
  */
-record JsonFields(Schema schema) implements FilterFields<Selector, JsonFields.Condition> {
-
-    /** A condition on a JSON object. */
-    interface Condition {
-        /** @param checkpoint called repeatedly during evaluation; it may throw to abort */
-        boolean test(JsonObject object, Runnable checkpoint);
-    }
+record JsonFields(Schema schema) implements FilterFields<Selector, JsonObject> {
 
     record Selector(List<String> path, Kind kind) {}
 
@@ -31,7 +26,7 @@ record JsonFields(Schema schema) implements FilterFields<Selector, JsonFields.Co
         boolean test(@Nullable Object value, Runnable checkpoint);
     }
 
-    private record FieldTest(Selector selector, ValueTest test) implements Condition {
+    private record FieldTest(Selector selector, ValueTest test) implements Expression<JsonObject> {
         @Override
         public boolean test(JsonObject object, Runnable checkpoint) {
             return anyMatches(object, 0, checkpoint);
@@ -96,7 +91,7 @@ record JsonFields(Schema schema) implements FilterFields<Selector, JsonFields.Co
     }
 
     @Override
-    public Condition equal(Selector selector, String value, int position) {
+    public Expression<JsonObject> equal(Selector selector, String value, int position) {
         if (selector.kind() == Kind.NUMBER) {
             try {
                 long number = Long.parseLong(value);
@@ -121,7 +116,7 @@ record JsonFields(Schema schema) implements FilterFields<Selector, JsonFields.Co
     }
 
     @Override
-    public Condition contains(Selector selector, String value) {
+    public Expression<JsonObject> contains(Selector selector, String value) {
         return new FieldTest(selector, (actual, checkpoint) -> {
             if (actual instanceof JsonArray list) {
                 return list.contains(value);
@@ -134,7 +129,7 @@ record JsonFields(Schema schema) implements FilterFields<Selector, JsonFields.Co
     }
 
     @Override
-    public Condition matches(Selector selector, Pattern pattern) {
+    public Expression<JsonObject> matches(Selector selector, Pattern pattern) {
         return new FieldTest(
                 selector,
                 (actual, checkpoint) -> actual instanceof String text
@@ -143,7 +138,7 @@ record JsonFields(Schema schema) implements FilterFields<Selector, JsonFields.Co
     }
 
     @Override
-    public Condition empty(Selector selector) {
+    public Expression<JsonObject> empty(Selector selector) {
         return new FieldTest(selector, (actual, checkpoint) -> {
             if (actual instanceof JsonArray list) {
                 return list.isEmpty();
@@ -153,25 +148,11 @@ record JsonFields(Schema schema) implements FilterFields<Selector, JsonFields.Co
     }
 
     @Override
-    public Condition negated(Selector selector, Condition test) {
-        // Applies to each element of a list, unlike not().
+    public Expression<JsonObject> negated(Expression<JsonObject> test) {
+        // Applies to each element of a list, unlike negate().
         return test instanceof FieldTest field
-                ? new FieldTest(selector, (value, checkpoint) -> !field.test().test(value, checkpoint))
-                : not(test);
-    }
-
-    @Override
-    public Condition not(Condition operand) {
-        return (object, checkpoint) -> !operand.test(object, checkpoint);
-    }
-
-    @Override
-    public Condition and(List<Condition> operands) {
-        return (object, checkpoint) -> operands.stream().allMatch(operand -> operand.test(object, checkpoint));
-    }
-
-    @Override
-    public Condition or(List<Condition> operands) {
-        return (object, checkpoint) -> operands.stream().anyMatch(operand -> operand.test(object, checkpoint));
+                ? new FieldTest(
+                        field.selector(), (value, checkpoint) -> !field.test().test(value, checkpoint))
+                : test.negate();
     }
 }

@@ -4,6 +4,7 @@ import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.catalog.DiscoveryErrors;
 import dev.rollcall.agent.catalog.PagedList;
+import dev.rollcall.agent.catalog.filter.Expression;
 import dev.rollcall.agent.catalog.filter.Filter;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.body.RejectedException;
@@ -88,7 +89,7 @@ public final class TableQueries {
 
     /** Returns the elements that match the filter of a request. */
     public <T> Future<List<T>> matching(RoutingContext context, Elements<T> elements, Stream<T> content) {
-        JsonFields.Condition filter = filter(context, elements);
+        Expression<JsonObject> filter = filter(context, elements);
         if (filter == null) {
             return Future.succeededFuture(content.toList());
         }
@@ -139,7 +140,7 @@ public final class TableQueries {
     }
 
     /** Parses the filter of a request; null if it has none. */
-    private static JsonFields.@Nullable Condition filter(RoutingContext context, Elements<?> elements) {
+    private static @Nullable Expression<JsonObject> filter(RoutingContext context, Elements<?> elements) {
         return hasFilter(context)
                 ? Filter.parse(context.request().getParam("filter"), new JsonFields(elements.schema()))
                 : null;
