@@ -97,7 +97,7 @@ final class ClientPorts {
     private ServerTls tls(boolean plainText) {
         TlsCredentials credentials = config.tls().clients();
         if (credentials == null) {
-            throw new StartException("an https URL needs --" + Flag.CERT_FILE.flag());
+            throw new StartException("an https URL needs " + Flag.CERT_FILE);
         }
         return new ServerTls(
                 credentials::serverContext,
@@ -120,8 +120,8 @@ final class ClientPorts {
             }
             await.accept(listen(listener)
                     .recover(e -> Future.failedFuture(new StartException(
-                            "cannot listen on " + listener.addresses() + ": " + e.getMessage() + "; choose another --"
-                                    + listener.flag().flag(),
+                            "cannot listen on " + listener.addresses() + ": " + e.getMessage() + "; choose another "
+                                    + listener.flag(),
                             e))));
         }
     }
@@ -149,11 +149,7 @@ final class ClientPorts {
                     new GrpcServer.Config(at.addresses(), loops, config.limits().connection(), at.tls());
             String encryption = at.tls() == null ? "" : " with TLS";
             return GrpcServer.listen(vertx, server, connections, at.gate(), at.http())
-                    .onSuccess(v -> log.info(
-                            "listening on {}{} (--{})",
-                            at.addresses(),
-                            encryption,
-                            at.flag().flag()));
+                    .onSuccess(v -> log.info("listening on {}{} ({})", at.addresses(), encryption, at.flag()));
         });
     }
 

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -42,11 +41,7 @@ final class AuthFlags {
                         settings.number(Flag.BCRYPT_COST, MemberConfig.Auth.DEFAULT.bcryptCost(), 4, 31)),
                 credentials(settings, Flag.AGENT_USER, Flag.AGENT_PASSWORD_FILE, warnings),
                 credentials(settings, Flag.READ_USER, Flag.READ_PASSWORD_FILE, warnings),
-                settings.value(
-                        Flag.ANONYMOUS_HOSTS,
-                        AccessPolicy.Hosts.LOCAL,
-                        text -> AccessPolicy.Hosts.valueOf(
-                                Values.word(text, "local", "all", "none").toUpperCase(Locale.ROOT))),
+                settings.choice(Flag.ANONYMOUS_HOSTS, AccessPolicy.Hosts.LOCAL, "local", "all", "none"),
                 readPermission);
     }
 
@@ -97,9 +92,9 @@ final class AuthFlags {
             return null;
         }
         if (name == null || password == null) {
-            throw new ConfigException("--" + user.flag() + " and --" + file.flag() + " are needed together");
+            throw new ConfigException(user + " and " + file + " are needed together");
         }
-        WatchedFile<String> text = new WatchedFile<>("--" + file.flag(), Path.of(password.value()), TextFile::decode);
+        WatchedFile<String> text = new WatchedFile<>(file.toString(), Path.of(password.value()), TextFile::decode);
         try {
             text.load();
         } catch (IOException e) {

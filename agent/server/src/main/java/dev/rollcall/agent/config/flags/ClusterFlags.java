@@ -67,7 +67,7 @@ record ClusterFlags(Settings settings, String name, List<String> join) {
                     .toList();
             if (!ignored.isEmpty()) {
                 warnings.add("ignored because " + dataDir + " already contains a store: " + String.join(", ", ignored)
-                        + "; use another --" + Flag.DATA_DIR.flag() + " to start a new cluster");
+                        + "; use another " + Flag.DATA_DIR + " to start a new cluster");
             }
         }
         return flags.cluster(voter && firstStart);

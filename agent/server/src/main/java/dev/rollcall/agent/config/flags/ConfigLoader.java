@@ -27,7 +27,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -255,11 +254,7 @@ public final class ConfigLoader {
 
     private ConfiguredRole role(boolean hasJoin) throws ConfigException {
         ConfiguredRole defaultValue = hasJoin ? ConfiguredRole.CLIENT : ConfiguredRole.VOTER;
-        ConfiguredRole role = settings.value(
-                Flag.ROLE,
-                defaultValue,
-                text -> ConfiguredRole.valueOf(
-                        Values.word(text, "voter", "client", "auto").toUpperCase(Locale.ROOT)));
+        ConfiguredRole role = settings.choice(Flag.ROLE, defaultValue, "voter", "client", "auto");
         if (role != ConfiguredRole.VOTER && !hasJoin) {
             throw new ConfigException("a client agent needs the address of a member: add --join host:port");
         }
@@ -306,14 +301,8 @@ public final class ConfigLoader {
     }
 
     private static List<String> endpoints(String text) throws ConfigException {
-        Set<String> endpoints = new LinkedHashSet<>();
-        for (String endpoint : Values.list(text)) {
-            endpoints.add(Values.endpoint(endpoint));
-        }
-        if (endpoints.isEmpty()) {
-            throw new ConfigException("no member given: expected host:port");
-        }
-        return List.copyOf(endpoints);
+        List<String> endpoints = Settings.list(text, Values::endpoint, "no member given: expected host:port");
+        return endpoints.stream().distinct().toList();
     }
 
     /** The URLs in the list that are not unix sockets. */
@@ -461,14 +450,11 @@ public final class ConfigLoader {
     }
 
     private static List<String> logOutputs(String text) throws ConfigException {
-        Set<String> outputs = new LinkedHashSet<>();
-        for (String output : Values.list(text)) {
-            outputs.add(output.equals("default") ? "stderr" : output);
-        }
-        if (outputs.isEmpty()) {
-            throw new ConfigException("no output given: expected stderr, stdout or a file");
-        }
-        return List.copyOf(outputs);
+        List<String> outputs = Settings.list(
+                text,
+                output -> output.equals("default") ? "stderr" : output,
+                "no output given: expected stderr, stdout or a file");
+        return outputs.stream().distinct().toList();
     }
 
     private LogFormat logFormat() throws ConfigException {

@@ -25,7 +25,7 @@ final class DiscoveryFlags {
             throw new ConfigException("both --discovery-token and --discovery-endpoints must be set");
         }
         if (settings.has(Flag.INITIAL_CLUSTER)) {
-            throw endpoints.wrong("contradicts --" + Flag.INITIAL_CLUSTER.flag() + ": use one of them");
+            throw endpoints.wrong("contradicts " + Flag.INITIAL_CLUSTER + ": use one of them");
         }
         if (!token.value().matches("[^/\\s]+")) {
             throw token.wrong("is not valid: use a word without '/'");

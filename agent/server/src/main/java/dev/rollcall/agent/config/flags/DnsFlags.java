@@ -47,8 +47,10 @@ final class DnsFlags {
 
     private static List<HostPort> servers(
             Settings.@Nullable Setting setting, List<HostPort> listen, List<String> warnings) throws ConfigException {
+        Values.Reader<List<HostPort>> reader =
+                text -> Settings.list(text, DnsFlags::recursor, "no name server given: expected an IP address");
         List<HostPort> servers = new ArrayList<>();
-        for (HostPort server : Settings.parse(setting, List.<HostPort>of(), DnsFlags::recursors)) {
+        for (HostPort server : Settings.parse(setting, List.<HostPort>of(), reader)) {
             if (setting != null && listen.stream().anyMatch(own -> receives(own, server))) {
                 warnings.add(setting.origin() + ": " + server
                         + " is ignored, because it is the --dns-listen address of this agent: use another name server");
@@ -109,29 +111,17 @@ final class DnsFlags {
         return List.copyOf(addresses);
     }
 
-    private static List<HostPort> recursors(String text) throws ConfigException {
-        List<HostPort> servers = new ArrayList<>();
-        for (String server : Values.list(text)) {
-            HostPort address;
-            try {
-                boolean bare = NetUtil.isValidIpV4Address(server) || NetUtil.isValidIpV6Address(server);
-                address = bare ? new HostPort(server, DNS_PORT) : HostPort.parse(server);
-            } catch (InvalidServiceException e) {
-                throw notAnAddress(server);
+    private static HostPort recursor(String server) throws ConfigException {
+        try {
+            boolean bare = NetUtil.isValidIpV4Address(server) || NetUtil.isValidIpV6Address(server);
+            HostPort address = bare ? new HostPort(server, DNS_PORT) : HostPort.parse(server);
+            if (NetUtil.createByteArrayFromIpAddressString(address.host()) != null) {
+                return address;
             }
-            if (NetUtil.createByteArrayFromIpAddressString(address.host()) == null) {
-                throw notAnAddress(server);
-            }
-            servers.add(address);
+        } catch (InvalidServiceException e) {
+            // Reported below, like a host name.
         }
-        if (servers.isEmpty()) {
-            throw new ConfigException("no name server given: expected an IP address");
-        }
-        return servers;
-    }
-
-    private static ConfigException notAnAddress(String server) {
-        return new ConfigException("'" + server + "' is not the IP address of a name server, such as 10.0.0.2:53");
+        throw new ConfigException("'" + server + "' is not the IP address of a name server, such as 10.0.0.2:53");
     }
 
     private static String domain(String text) throws ConfigException {

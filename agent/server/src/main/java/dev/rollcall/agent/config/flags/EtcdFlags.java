@@ -1,6 +1,5 @@
 package dev.rollcall.agent.config.flags;
 
-import dev.rollcall.agent.base.ConfigException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -109,23 +108,6 @@ final class EtcdFlags {
     /** All flags in the order of their names, used to find their environment variables. */
     static Iterable<UnsupportedFlag> all() {
         return List.copyOf(BY_NAME.values());
-    }
-
-    /**
-     * Checks the value of a flag that an agent does not implement.
-     *
-     * @param origin the flag or variable as it was given
-     * @return whether the value has no effect and the operator should be warned
-     * @throws ConfigException if the flag is refused
-     */
-    static boolean isIgnored(UnsupportedFlag unsupported, String origin, String value) throws ConfigException {
-        if (value.isBlank() || unsupported.harmless().contains(value)) {
-            return false;
-        }
-        if (unsupported.refusal() != null) {
-            throw new ConfigException(origin + " " + unsupported.refusal());
-        }
-        return true;
     }
 
     private static List<String> names(String names) {

@@ -674,6 +674,12 @@ public enum Flag {
         return BY_NAME.get(name);
     }
 
+    /** The flag as it is written in a command line. */
+    @Override
+    public String toString() {
+        return "--" + flag;
+    }
+
     /** Name without dashes. */
     public String flag() {
         return flag;

@@ -155,6 +155,24 @@ final class Settings {
         return value(flag, defaultValue, Values::duration);
     }
 
+    /** The constant that a flag names with one of these words. */
+    <E extends Enum<E>> E choice(Flag flag, E defaultValue, String... words) throws ConfigException {
+        String word = value(flag, defaultValue.name(), text -> Values.word(text, words));
+        return Enum.valueOf(defaultValue.getDeclaringClass(), word.toUpperCase(Locale.ROOT));
+    }
+
+    /** Parses the elements of a comma-separated list, which must have at least one. */
+    static <T> List<T> list(String text, Values.Reader<T> element, String errorIfEmpty) throws ConfigException {
+        List<T> elements = new ArrayList<>();
+        for (String part : Values.list(text)) {
+            elements.add(element.read(part));
+        }
+        if (elements.isEmpty()) {
+            throw new ConfigException(errorIfEmpty);
+        }
+        return elements;
+    }
+
     boolean has(Flag flag) {
         return given.containsKey(flag);
     }
@@ -293,9 +311,13 @@ final class Settings {
             read = parse(new Setting(List.of(value), origin, true), false, Values::bool)
                     .toString();
         }
-        if (EtcdFlags.isIgnored(unsupported, origin, read)) {
-            ignoredFlags.put(origin, unsupported);
+        if (read.isBlank() || unsupported.harmless().contains(read)) {
+            return;
         }
+        if (unsupported.refusal() != null) {
+            throw new ConfigException(origin + " " + unsupported.refusal());
+        }
+        ignoredFlags.put(origin, unsupported);
     }
 
     private void readEnvironment(Map<String, String> environment, Set<String> etcdFlagsOnLine) throws ConfigException {

@@ -206,42 +206,34 @@ final class TlsFlags {
         boolean auto = isOn(port.auto());
         if (own == null && !auto) {
             if (https != null) {
-                throw new ConfigException(
-                        https + " needs a certificate: add --" + port.cert().flag() + " and --"
-                                + port.key().flag() + ", or --" + port.auto().flag() + " for tests");
+                throw new ConfigException(https + " needs a certificate: add " + port.cert() + " and " + port.key()
+                        + ", or " + port.auto() + " for tests");
             }
-            requireUnset(
-                    port.restrictions(),
-                    "has no effect without --" + port.cert().flag());
+            requireUnset(port.restrictions(), "has no effect without " + port.cert());
             return null;
         }
         if (own == null) {
             requireUnset(
                     port.restrictions(),
-                    "contradicts --" + port.auto().flag() + ", which verifies nothing: use --"
-                            + port.cert().flag() + " instead");
+                    "contradicts " + port.auto() + ", which verifies nothing: use " + port.cert() + " instead");
             return load(() -> TlsCredentials.selfSigned(
                     port.name(), urls.stream().map(HttpUrl::host).distinct().toList(), validity, protocols));
         }
         if (auto) {
-            warnings.add("--" + port.auto().flag() + " is ignored because of --"
-                    + port.cert().flag());
+            warnings.add(port.auto() + " is ignored because of " + port.cert());
         }
         String ca = file(port.ca());
         boolean verifiesClients = ca != null || isOn(port.certAuth());
         if (!verifiesClients) {
-            requireUnset(
-                    port.restrictions(), "has no effect without --" + port.ca().flag());
+            requireUnset(port.restrictions(), "has no effect without " + port.ca());
         } else if (ca == null) {
-            warnings.add("--" + port.certAuth().flag() + " without --"
-                    + port.ca().flag() + " accepts all certificates that the CAs of the system have signed");
+            warnings.add(port.certAuth() + " without " + port.ca()
+                    + " accepts all certificates that the CAs of the system have signed");
         }
         TlsSettings.Verification verification = new TlsSettings.Verification(
                 verifiesClients, true, names(port.allowedNames()), names(port.allowedHosts()));
         if (!verification.allowedNames().isEmpty()) {
-            requireUnset(
-                    Stream.of(port.allowedHosts()),
-                    "contradicts --" + port.allowedNames().flag() + ": use one of them");
+            requireUnset(Stream.of(port.allowedHosts()), "contradicts " + port.allowedNames() + ": use one of them");
         }
         TlsSettings.Files files = new TlsSettings.Files(own, client, ca, file(port.crl()));
         return load(() -> TlsCredentials.of(port.name(), new TlsSettings(files, verification, protocols)));
@@ -349,7 +341,7 @@ final class TlsFlags {
             return null;
         }
         if (certificateFile == null || keyFile == null) {
-            throw new ConfigException("--" + certificate.flag() + " and --" + key.flag() + " need each other");
+            throw new ConfigException(certificate + " and " + key + " need each other");
         }
         return new TlsSettings.KeyFiles(certificateFile, keyFile);
     }
