@@ -4,12 +4,10 @@ import dev.rollcall.agent.access.AgentUsers;
 import dev.rollcall.agent.access.AuthenticationState;
 import dev.rollcall.agent.access.EitherUser;
 import dev.rollcall.agent.access.TokenBackend;
+import dev.rollcall.agent.access.UnaryInterceptor;
 import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.http.consul.kv.KvRoutes;
@@ -67,23 +65,15 @@ final class OwnUsers {
         if (user != null) {
             return login == null ? AgentRole.as(user, connection) : login.via(connection);
         }
-        Backend withLocalLogin = new Backend() {
-            @Override
-            public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
-                if (method != EtcdMethod.AUTHENTICATE) {
-                    return connection.unary(method, request, context);
-                }
-                Future<byte[]> token = role.holdsStore()
-                        ? agent(role, null).unary(method, request, context)
-                        : Future.failedFuture("no member");
-                return token.recover(cause -> Future.failedFuture(EtcdError.USER_EMPTY.exception()));
+        Backend withLocalLogin = new UnaryInterceptor(connection, (method, request, context) -> {
+            if (method != EtcdMethod.AUTHENTICATE) {
+                return connection.unary(method, request, context);
             }
-
-            @Override
-            public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
-                return connection.open(method, context, sink);
-            }
-        };
+            Future<byte[]> token = role.holdsStore()
+                    ? agent(role, null).unary(method, request, context)
+                    : Future.failedFuture("no member");
+            return token.recover(cause -> Future.failedFuture(EtcdError.USER_EMPTY.exception()));
+        });
         return new AuthenticatedBackend(withLocalLogin, TokenFormats.VOTER_USER, "");
     }
 

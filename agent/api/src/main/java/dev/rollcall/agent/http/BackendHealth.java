@@ -1,16 +1,15 @@
 package dev.rollcall.agent.http;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Parser;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AlarmResponse;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.RangeRequest;
-import dev.rollcall.storage.api.StatusRequest;
 import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
 import java.time.Duration;
@@ -26,8 +25,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Determines health through etcd calls, which a member handles itself and a client agent forwards to its upstream
  * member. Methods are called on an event loop and complete on the same one. A slow response counts as a failure.
+ *
+ * @param backend null while there is no store
+ * @param timeout timeout of each call
+ * @param starting returns the progress of the startup as text for operators; null once it is complete
+ * @param checkProblem returns why this agent cannot run the health checks of its services, as text for operators; null if it can
  */
-public final class BackendHealth {
+public record BackendHealth(
+        @Nullable Backend backend,
+        Role role,
+        Duration timeout,
+        Supplier<@Nullable String> starting,
+        Supplier<@Nullable String> checkProblem) {
     /** Range request for a key that does not exist. */
     private static final byte[] LINEARIZABLE = request(false);
 
@@ -64,47 +73,6 @@ public final class BackendHealth {
         }
     }
 
-    private final @Nullable Backend backend;
-    private final Role role;
-    private final long timeoutMs;
-    private final Supplier<@Nullable String> starting;
-    private final Supplier<@Nullable String> checkProblem;
-
-    /**
-     * @param backend null while there is no store
-     * @param timeout timeout of each call
-     * @param starting supplies {@link #starting}
-     * @param checkProblem supplies {@link #checkProblem}
-     */
-    public BackendHealth(
-            @Nullable Backend backend,
-            Role role,
-            Duration timeout,
-            Supplier<@Nullable String> starting,
-            Supplier<@Nullable String> checkProblem) {
-        this.backend = backend;
-        this.role = role;
-        this.timeoutMs = timeout.toMillis();
-        this.starting = starting;
-        this.checkProblem = checkProblem;
-    }
-
-    /** Returns the progress of the startup as text for operators; null once it is complete. */
-    @Nullable
-    String starting() {
-        return starting.get();
-    }
-
-    /** Returns why this agent cannot run the health checks of its services, as text for operators; null if it can. */
-    @Nullable
-    String checkProblem() {
-        return checkProblem.get();
-    }
-
-    Role role() {
-        return role;
-    }
-
     /** The health of an agent without a store is that of its connection to a member. A starting one has no connection. */
     boolean holdsStore() {
         return backend == null || role.holdsStore();
@@ -133,9 +101,7 @@ public final class BackendHealth {
 
     /** Returns the names of the active alarms: {@code NOSPACE}, {@code CORRUPT}. */
     Future<Set<String>> alarms() {
-        byte[] request = AlarmRequest.getDefaultInstance().toByteArray();
-        return call(EtcdMethod.ALARM, request, false)
-                .compose(bytes -> Requests.parseResponse(AlarmResponse.parser(), bytes))
+        return query(EtcdMethod.ALARM, AlarmResponse.parser())
                 .<Set<String>>map(response -> response.getAlarmsList().stream()
                         .map(alarm -> alarm.getAlarm().name())
                         .collect(Collectors.toCollection(TreeSet::new)))
@@ -154,17 +120,19 @@ public final class BackendHealth {
 
     /** Returns the status of the member. Its storage version is empty for etcd before 3.6. */
     Future<StatusResponse> status() {
-        byte[] request = StatusRequest.getDefaultInstance().toByteArray();
-        return call(EtcdMethod.STATUS, request, false)
-                .compose(bytes -> Requests.parseResponse(StatusResponse.parser(), bytes));
+        return query(EtcdMethod.STATUS, StatusResponse.parser());
+    }
+
+    private <T> Future<T> query(EtcdMethod method, Parser<T> parser) {
+        return call(method, new byte[0], false).compose(bytes -> Requests.parseResponse(parser, bytes));
     }
 
     private Future<byte[]> call(EtcdMethod method, byte[] request, boolean requireLeader) {
         if (backend == null) {
             return Future.failedFuture("this agent is starting");
         }
-        return backend.unary(method, request, CallContext.internal(requireLeader, timeoutMs))
-                .timeout(timeoutMs, TimeUnit.MILLISECONDS)
+        return backend.unary(method, request, CallContext.internal(requireLeader, timeout.toMillis()))
+                .timeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .recover(failure -> Future.failedFuture(
                         failure instanceof TimeoutException ? EtcdError.TIMEOUT.exception() : failure));
     }

@@ -62,21 +62,19 @@ final class HealthRoutes {
     }
 
     private Future<Void> notCorrupt() {
-        return source.alarms()
-                .compose(raised -> raised.contains("CORRUPT")
-                        ? Future.failedFuture("alarm activated: CORRUPT")
-                        : Future.succeededFuture());
+        return source.alarms().compose(raised -> failIf(raised.contains("CORRUPT"), "alarm activated: CORRUPT"));
     }
 
     private Future<Void> notLearner() {
-        return source.status()
-                .compose(status -> status.getIsLearner()
-                        ? Future.failedFuture("not supported for learner")
-                        : Future.succeededFuture());
+        return source.status().compose(status -> failIf(status.getIsLearner(), "not supported for learner"));
+    }
+
+    private static Future<Void> failIf(boolean failed, String reason) {
+        return failed ? Future.failedFuture(reason) : Future.succeededFuture();
     }
 
     private void health(RoutingContext context) {
-        String starting = source.starting();
+        String starting = source.starting().get();
         if (starting != null) {
             sendHealth(context, "STARTING:" + starting);
             return;
@@ -114,9 +112,7 @@ final class HealthRoutes {
     }
 
     private Future<Void> hasLeader() {
-        return source.status()
-                .compose(status ->
-                        status.getLeader() != 0 ? Future.succeededFuture() : Future.failedFuture("RAFT NO LEADER"));
+        return source.status().compose(status -> failIf(status.getLeader() == 0, "RAFT NO LEADER"));
     }
 
     private Future<Void> readable(boolean linearizable) {
@@ -146,7 +142,7 @@ final class HealthRoutes {
     }
 
     private void probe(RoutingContext context, String type, List<Check> checks) {
-        String starting = source.starting();
+        String starting = source.starting().get();
         if (starting != null) {
             // A recovering member is alive; a restart would only repeat the recovery.
             boolean alive = type.equals("livez");
@@ -167,7 +163,7 @@ final class HealthRoutes {
                 // Informational only: the checks already cover what a member that is behind cannot do.
                 lines.append("[i]snapshot: ").append(incomingSnapshot).append('\n');
             }
-            String checkProblem = source.checkProblem();
+            String checkProblem = source.checkProblem().get();
             if (checkProblem != null) {
                 // Informational only: the agent still serves its clients.
                 lines.append("[i]health checks: ").append(checkProblem).append('\n');

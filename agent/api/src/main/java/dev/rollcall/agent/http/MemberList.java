@@ -5,9 +5,7 @@ import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.storage.api.Member;
-import dev.rollcall.storage.api.MemberListRequest;
 import dev.rollcall.storage.api.MemberListResponse;
-import dev.rollcall.storage.api.StatusRequest;
 import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
@@ -68,14 +66,12 @@ public final class MemberList {
 
     private Future<JsonArray> list() {
         // A serializable read, because the list is needed most when there is no quorum.
-        byte[] list = MemberListRequest.getDefaultInstance().toByteArray();
-        byte[] status = StatusRequest.getDefaultInstance().toByteArray();
         CallContext context = CallContext.internal(false, LIST_TIMEOUT_MS);
-        Future<List<Member>> members = backend.unary(EtcdMethod.MEMBER_LIST, list, context)
+        Future<List<Member>> members = backend.unary(EtcdMethod.MEMBER_LIST, new byte[0], context)
                 .timeout(LIST_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                 .compose(bytes -> Requests.parseResponse(MemberListResponse.parser(), bytes))
                 .map(MemberListResponse::getMembersList);
-        Future<@Nullable StatusResponse> own = status(backend.unary(EtcdMethod.STATUS, status, context));
+        Future<@Nullable StatusResponse> own = status(backend.unary(EtcdMethod.STATUS, new byte[0], context));
         return members.compose(
                 all -> own.compose(ownStatus -> statusOfOthers(all, ownStatus)).map(known -> toJson(all, known)));
     }

@@ -1,10 +1,7 @@
 package dev.rollcall.agent.access;
 
 import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.http.StoreErrors;
 import io.vertx.core.Future;
 import java.util.function.BooleanSupplier;
@@ -63,21 +60,13 @@ public final class AuthenticationState {
             BooleanSupplier caughtUp,
             Supplier<@Nullable Boolean> ofMember,
             Supplier<@Nullable String> token) {
-        return new Backend() {
-            @Override
-            public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
-                Future<byte[]> response = own.unary(method, request, context);
-                // etcd serves some other methods without a user.
-                return (method == EtcdMethod.RANGE || method == EtcdMethod.TXN) && caughtUp.getAsBoolean()
-                        ? response.onComplete(ended -> learn(ended.cause(), ofMember.get(), token.get()))
-                        : response;
-            }
-
-            @Override
-            public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
-                return own.open(method, context, sink);
-            }
-        };
+        return new UnaryInterceptor(own, (method, request, context) -> {
+            Future<byte[]> response = own.unary(method, request, context);
+            // etcd serves some other methods without a user.
+            return (method == EtcdMethod.RANGE || method == EtcdMethod.TXN) && caughtUp.getAsBoolean()
+                    ? response.onComplete(ended -> learn(ended.cause(), ofMember.get(), token.get()))
+                    : response;
+        });
     }
 
     /** A token outlasts authentication, so only a new one tells anything. */

@@ -13,7 +13,6 @@ import dev.rollcall.storage.api.EtcdError;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.time.InstantSource;
 import java.util.Collection;
@@ -65,12 +64,13 @@ public final class Gate {
     }
 
     /** Returns the services that a gRPC call may read. */
-    public CallScope scopeOf(ServerCall call, Http2Headers headers) {
+    public ReadScope scopeOf(ServerCall call, Http2Headers headers) {
         Caller given = Caller.ofGrpc(headers, call.remoteAddress(), policy.userNames() ? call.commonName() : null);
         Caller caller = given.token() == null ? given : Caller.ofGrpc(headers, call.remoteAddress(), null);
         boolean trusted = policy.trusts(call.isLocal(), name -> headers.contains(name));
         String path = headers.path().toString();
-        return new CallScope(policy.readPermission() ? this : null, new Request(caller, trusted, path, () -> {}));
+        Request request = new Request(caller, trusted, path, () -> {});
+        return policy.readPermission() ? new ReadScope(this, request, () -> true) : ReadScope.OPEN;
     }
 
     public boolean isAuthenticationEnabled() {
@@ -255,12 +255,10 @@ public final class Gate {
                         return known;
                     }
                     // The threads of DNS have no timers.
-                    Promise<Boolean> asked = Promise.promise();
-                    loop.runOnContext(task -> identities
+                    return Future.future(asked -> loop.runOnContext(task -> identities
                             .ofReader()
                             .compose(rights -> rights.allows(Rights.Action.READ, service))
-                            .onComplete(asked));
-                    return asked.future();
+                            .onComplete(asked)));
                 };
     }
 

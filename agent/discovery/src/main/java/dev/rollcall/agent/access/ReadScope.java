@@ -2,12 +2,15 @@ package dev.rollcall.agent.access;
 
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.registry.model.Target;
 import io.vertx.core.Future;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +27,7 @@ public final class ReadScope {
     private final @Nullable Gate gate;
     private final Gate.Request request;
     private final BooleanSupplier over;
+    private volatile Rights lastSelected = GrantedRights.NONE;
 
     /** @param gate null if lookups are open */
     ReadScope(@Nullable Gate gate, Gate.Request request, BooleanSupplier over) {
@@ -90,6 +94,25 @@ public final class ReadScope {
                                 .map(allowed -> elements.stream()
                                         .filter(element -> allowed.test(service.apply(element)))
                                         .toList()));
+    }
+
+    /** Returns a test of these services, on the caller's event loop. */
+    public Future<Predicate<String>> select(Supplier<Collection<String>> services) {
+        if (gate == null) {
+            return Future.succeededFuture(service -> true);
+        }
+        return ContextLoop.completeOn(gate.vertx.getOrCreateContext(), ask(rights -> {
+            lastSelected = rights;
+            return rights.coversAll(Rights.Action.READ)
+                    .compose(all -> all
+                            ? Future.succeededFuture(service -> true)
+                            : rights.select(Rights.Action.READ, services.get()));
+        }));
+    }
+
+    /** Counts and logs that the request has asked for a service that {@link #select} has left out. */
+    public void noteDenial(String service) {
+        var unused = Objects.requireNonNull(gate).denial(request, lastSelected, Rights.Action.READ, service);
     }
 
     private <T> Future<T> ask(Function<Rights, Future<T>> question) {

@@ -2,11 +2,8 @@ package dev.rollcall.agent.access;
 
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.agents.AgentRecord;
@@ -55,22 +52,14 @@ public record StoreRefusals(Gate gate, Identities identities, Refusals refusals)
      * are left out, because they precede every login.
      */
     public Backend noteFailures(Backend store) {
-        return new Backend() {
-            @Override
-            public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
-                return store.unary(method, request, context).onFailure(cause -> {
-                    if (EtcdError.AUTH_FAILED.matches(cause)
-                            || (StoreErrors.status(cause) == 403 && !isRoutine(method, request))) {
-                        note(context.caller(), () -> identities.of(context.caller(), false), method.path(), cause);
-                    }
-                });
-            }
-
-            @Override
-            public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
-                return store.open(method, context, sink);
-            }
-        };
+        return new UnaryInterceptor(store, (method, request, context) -> {
+            return store.unary(method, request, context).onFailure(cause -> {
+                if (EtcdError.AUTH_FAILED.matches(cause)
+                        || (StoreErrors.status(cause) == 403 && !isRoutine(method, request))) {
+                    note(context.caller(), () -> identities.of(context.caller(), false), method.path(), cause);
+                }
+            });
+        });
     }
 
     /** Whether every agent tries the call by itself, although few may: to probe its health, to list its sessions, to record the history, or to be listed. */

@@ -2,11 +2,9 @@ package dev.rollcall.agent.catalog;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.access.UnaryInterceptor;
 import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.table.EndpointTable;
@@ -63,19 +61,10 @@ public final class RegistryCapacity {
 
     /** Returns a backend that refuses registrations beyond the capacity. */
     public Backend guard(Backend store) {
-        return new Backend() {
-            @Override
-            public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
-                return method == EtcdMethod.TXN && isFull() && addsInstance(request)
-                        ? refuse()
-                        : store.unary(method, request, context);
-            }
-
-            @Override
-            public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
-                return store.open(method, context, sink);
-            }
-        };
+        return new UnaryInterceptor(store, (method, request, context) -> {
+            boolean refuses = method == EtcdMethod.TXN && isFull() && addsInstance(request);
+            return refuses ? refuse() : store.unary(method, request, context);
+        });
     }
 
     private boolean isFull() {

@@ -111,16 +111,11 @@ final class ForwardedQuery {
     private void connect(InetSocketAddress server, boolean tcp) {
         endAttempt();
         triedUdp |= !tcp;
-        int number = attempt;
-        timeout = loop.schedule(
-                () -> {
-                    if (number == attempt) {
-                        onTimeout.accept(server);
-                        tryNext();
-                    }
-                },
-                route.timeoutMs(),
-                TimeUnit.MILLISECONDS);
+        Runnable timedOut = () -> {
+            onTimeout.accept(server);
+            tryNext();
+        };
+        timeout = loop.schedule(timedOut, route.timeoutMs(), TimeUnit.MILLISECONDS);
         Bootstrap bootstrap = new Bootstrap().group(loop).handler(new ChannelInitializer<Channel>() {
             @Override
             protected void initChannel(Channel opened) {

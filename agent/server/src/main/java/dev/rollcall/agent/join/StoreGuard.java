@@ -134,14 +134,12 @@ public final class StoreGuard implements Admission {
         List<Future<StoreView>> queries = upstream.endpoints().stream()
                 .map(endpoint -> endpoint.equals(known.endpoint()) ? Future.succeededFuture(known) : query(endpoint))
                 .toList();
-        Promise<StoreView> chosen = Promise.promise();
-        Future.join(queries)
-                .onComplete(all -> context.runOnContext(v -> chosen.complete(
+        return ContextLoop.completeOn(context, Future.join(queries).otherwiseEmpty())
+                .map(all ->
                         choose(Stream.concat(Stream.of(known), queries.stream().map(Future::result))
                                 .filter(Objects::nonNull)
                                 .distinct()
-                                .toList()))));
-        return chosen.future();
+                                .toList()));
     }
 
     private StoreView choose(List<StoreView> views) {

@@ -12,6 +12,7 @@ import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.agent.store.ContextLoop;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
@@ -63,13 +64,9 @@ public final class ReloadRoutes {
     }
 
     private void reload(RoutingContext context) {
-        Permit permit = Permit.of(ApiRequest.of(context));
-        permit.ownsAgent()
-                .compose(owner -> owner
-                        ? Future.fromCompletionStage(
-                                reloader.reload().toCompletionStage(),
-                                context.vertx().getOrCreateContext())
-                        : Future.failedFuture(permit.notOwnerOfAgent()))
+        Permit.of(ApiRequest.of(context))
+                .requireAgent()
+                .compose(owner -> ContextLoop.completeOn(context.vertx().getOrCreateContext(), reloader.reload()))
                 .onSuccess(result -> ConsulResponse.json(
                         context,
                         new JsonObject()

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.xds;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.access.CallScope;
+import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.grpc.CallListener;
 import dev.rollcall.agent.grpc.ServerCall;
 import dev.rollcall.agent.http.body.RejectedException;
@@ -80,7 +80,7 @@ final class XdsStream implements CallListener {
     private final long streamId = IDS.incrementAndGet();
     private final XdsService xds;
     private final ServerCall call;
-    private final CallScope scope;
+    private final ReadScope scope;
     private final Context context;
     private final Feeds feeds;
     private final Runnable directoryListener = this::directoryChanged;
@@ -114,7 +114,7 @@ final class XdsStream implements CallListener {
     private Check check = Check.NONE;
     private Resumption resumption = Resumption.NONE;
 
-    XdsStream(XdsService xds, ServerCall call, CallScope scope, Context context, Feeds feeds) {
+    XdsStream(XdsService xds, ServerCall call, ReadScope scope, Context context, Feeds feeds) {
         this.xds = xds;
         this.call = call;
         this.scope = scope;
@@ -276,7 +276,7 @@ final class XdsStream implements CallListener {
         context.owner().cancelTimer(recheckTimer);
         List<Watch> asked = List.copyOf(watches.values());
         Map<String, Listed> listed = listed();
-        scope.readable(() -> Stream.concat(
+        scope.select(() -> Stream.concat(
                                 asked.stream()
                                         .flatMap(watch -> watch.candidates.stream())
                                         .map(Target::service),
@@ -299,7 +299,12 @@ final class XdsStream implements CallListener {
             orRefuse(() -> permit(asked, listed, result.result()));
         } else if (result.cause() instanceof RejectedException refusal
                 && (refusal.status() != 503 || state == State.UNIDENTIFIED)) {
-            call.close(CallScope.status(refusal));
+            int code = switch (refusal.status()) {
+                case 401 -> GrpcStatus.UNAUTHENTICATED;
+                case 403 -> GrpcStatus.PERMISSION_DENIED;
+                default -> GrpcStatus.UNAVAILABLE;
+            };
+            call.close(new GrpcStatus(code, String.valueOf(refusal.getMessage())));
             return;
         }
         if (ended == Check.OUTDATED) {

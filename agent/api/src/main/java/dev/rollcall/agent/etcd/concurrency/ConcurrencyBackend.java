@@ -1,5 +1,6 @@
 package dev.rollcall.agent.etcd.concurrency;
 
+import com.google.protobuf.MessageLite;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -13,14 +14,7 @@ import io.vertx.core.Vertx;
  * client, with its token. So they work in both roles and with any etcd server, and understand the locks that clients take by
  * themselves. Source: etcd, {@code client/v3/concurrency}.
  */
-public final class ConcurrencyBackend implements Backend {
-    private final Vertx vertx;
-    private final Backend backend;
-
-    public ConcurrencyBackend(Vertx vertx, Backend backend) {
-        this.vertx = vertx;
-        this.backend = backend;
-    }
+public record ConcurrencyBackend(Vertx vertx, Backend backend) implements Backend {
 
     @Override
     public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
@@ -28,6 +22,7 @@ public final class ConcurrencyBackend implements Backend {
             case UNLOCK, PROCLAIM, LEADER, RESIGN ->
                 new ShortCalls(new CallerStore(vertx, backend, context))
                         .call(method, request)
+                        .map(MessageLite::toByteArray)
                         .recover(error -> Future.failedFuture(CallerStore.asUnknown(error)));
             default -> backend.unary(method, request, context);
         };

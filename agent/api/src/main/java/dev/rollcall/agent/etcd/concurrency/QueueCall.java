@@ -19,6 +19,7 @@ import dev.rollcall.storage.api.LockRequest;
 import dev.rollcall.storage.api.LockResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeRequest.SortOrder;
+import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.ResponseHeader;
 import dev.rollcall.storage.api.TxnRequest;
@@ -140,23 +141,17 @@ final class QueueCall implements StreamCall {
                 .setMaxCreateRevision(created - 1)
                 .setKeysOnly(true);
         store.range(predecessor)
-                .onComplete(
-                        found -> {
-                            if (ended) {
-                                return;
-                            }
-                            if (found.getKvsCount() == 0) {
-                                checkOwnKey();
-                                return;
-                            }
-                            store.watch(
-                                    KeyRange.key(found.getKvs(0).getKey()),
-                                    found.getHeader().getRevision() + 1,
-                                    this::predecessorChanged,
-                                    this::awaitPredecessors,
-                                    this::fail);
-                        },
-                        cause -> store.retry(cause, this::awaitPredecessors, this::fail));
+                .onComplete(this::watchPredecessor, cause -> store.retry(cause, this::awaitPredecessors, this::fail));
+    }
+
+    private void watchPredecessor(RangeResponse found) {
+        if (found.getKvsCount() == 0) {
+            checkOwnKey();
+        } else if (!ended) {
+            KeyRange predecessor = KeyRange.key(found.getKvs(0).getKey());
+            long next = found.getHeader().getRevision() + 1;
+            store.watch(predecessor, next, this::predecessorChanged, this::awaitPredecessors, this::fail);
+        }
     }
 
     private void predecessorChanged(List<Event> events) {

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.etcd.concurrency;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.TxnParts;
@@ -26,7 +27,7 @@ record ShortCalls(CallerStore store) {
     private static final String NO_LEADER = "election: no leader";
     private static final String MISSING_LEADER = "\"leader\" field must be provided";
 
-    Future<byte[]> call(EtcdMethod method, byte[] message) {
+    Future<MessageLite> call(EtcdMethod method, byte[] message) {
         return switch (method) {
             case UNLOCK -> unlock(Requests.parse(UnlockRequest.parser(), message));
             case LEADER -> leader(Requests.parse(LeaderRequest.parser(), message));
@@ -36,15 +37,14 @@ record ShortCalls(CallerStore store) {
         };
     }
 
-    private Future<byte[]> unlock(UnlockRequest request) {
+    private Future<MessageLite> unlock(UnlockRequest request) {
         return store.delete(request.getKey())
                 .map(deleted -> UnlockResponse.newBuilder()
                         .setHeader(deleted.getHeader())
-                        .build()
-                        .toByteArray());
+                        .build());
     }
 
-    private Future<byte[]> leader(LeaderRequest request) {
+    private Future<MessageLite> leader(LeaderRequest request) {
         return store.range(CallerStore.byCreation(CallerStore.prefix(request.getName()), SortOrder.ASCEND))
                 .map(found -> {
                     if (found.getKvsCount() == 0) {
@@ -53,20 +53,18 @@ record ShortCalls(CallerStore store) {
                     return LeaderResponse.newBuilder()
                             .setHeader(found.getHeader())
                             .setKv(found.getKvs(0))
-                            .build()
-                            .toByteArray();
+                            .build();
                 });
     }
 
-    private Future<byte[]> proclaim(ProclaimRequest request) {
+    private Future<MessageLite> proclaim(ProclaimRequest request) {
         if (!request.hasLeader()) {
             return Future.failedFuture(new EtcdException(GrpcStatus.UNKNOWN, MISSING_LEADER));
         }
         LeaderKey leader = request.getLeader();
         return store.lease(leader.getLease())
                 .compose(lease -> proclaim(store, leader.getKey(), leader.getRev(), request.getValue(), lease))
-                .map(header ->
-                        ProclaimResponse.newBuilder().setHeader(header).build().toByteArray());
+                .map(header -> ProclaimResponse.newBuilder().setHeader(header).build());
     }
 
     /** Changes the value of a candidate's key, unless the key was deleted in the meantime. */
@@ -83,7 +81,7 @@ record ShortCalls(CallerStore store) {
                 });
     }
 
-    private Future<byte[]> resign(ResignRequest request) {
+    private Future<MessageLite> resign(ResignRequest request) {
         if (!request.hasLeader()) {
             return Future.failedFuture(new EtcdException(GrpcStatus.UNKNOWN, MISSING_LEADER));
         }
@@ -91,7 +89,6 @@ record ShortCalls(CallerStore store) {
         return store.deleteIfCreatedAt(leader.getKey(), leader.getRev())
                 .map(response -> ResignResponse.newBuilder()
                         .setHeader(response.getHeader())
-                        .build()
-                        .toByteArray());
+                        .build());
     }
 }

@@ -69,7 +69,7 @@ public final class EtcdGrpcService {
         CallMeter meter = meters.of(type, service, method);
         services.add(service, method, (call, headers) -> {
             meter.started(headers.get(EtcdMetadata.CLIENT_API_VERSION));
-            return handler.start(new MeteredCall(call, meter), headers);
+            return handler.start(new MeteredCall(call, meter, System.nanoTime()), headers);
         });
     }
 

@@ -5,19 +5,7 @@ import dev.rollcall.agent.grpc.ServerCall;
 import dev.rollcall.net.GrpcStatus;
 
 /** A call whose messages and outcome are counted. */
-final class MeteredCall {
-    private final ServerCall call;
-    private final CallMeter meter;
-    private final long startedNanos = System.nanoTime();
-
-    MeteredCall(ServerCall call, CallMeter meter) {
-        this.call = call;
-        this.meter = meter;
-    }
-
-    ServerCall call() {
-        return call;
-    }
+record MeteredCall(ServerCall call, CallMeter meter, long startedNanos) {
 
     void received(byte[] message) {
         meter.received(message.length);

@@ -315,11 +315,11 @@ public final class GatewayRoutes {
         }
 
         @Override
-        public void sendError(int code, Buffer line) {
+        public void fail(int code, Buffer line) {
             if (!response.headWritten()) {
                 response.setStatusCode(GatewayErrors.httpStatus(code));
             }
-            var unused = send(line);
+            GatewayStream.Output.super.fail(code, line);
         }
 
         @Override
@@ -332,11 +332,6 @@ public final class GatewayRoutes {
         @Override
         public Future<Void> send(Buffer line) {
             return socket.writeTextMessage(line.getString(0, line.length() - 1)); // without the line feed
-        }
-
-        @Override
-        public void sendError(int code, Buffer line) {
-            var unused = send(line);
         }
 
         @Override

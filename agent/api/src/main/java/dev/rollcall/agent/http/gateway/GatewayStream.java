@@ -35,7 +35,7 @@ final class GatewayStream implements StreamSink {
     private final GatewayMethod method;
     private final Output output;
     private final long startedNanos = System.nanoTime();
-    private @Nullable StreamCall call;
+    private StreamCall call = StreamCall.CLOSED;
     private long deadlineTimer = -1;
     private long unsentBytes;
     private @Nullable Runnable onWritable;
@@ -48,8 +48,11 @@ final class GatewayStream implements StreamSink {
         /** Sends a response. Completes when the response has left this process. */
         Future<Void> send(Buffer line);
 
-        /** Sends the error that ends the stream. */
-        void sendError(int code, Buffer line);
+        /** Sends an error and ends the response. */
+        default void fail(int code, Buffer line) {
+            var unused = send(line);
+            end();
+        }
 
         /** Ends the response. */
         void end();
@@ -130,28 +133,25 @@ final class GatewayStream implements StreamSink {
     }
 
     private boolean isReceiving() {
-        return call != null && !halfClosed;
+        return !ended && !halfClosed;
     }
 
     /** Passes on a message. */
     void message(byte[] message) {
-        StreamCall open = call;
-        if (open == null || halfClosed) {
-            return;
-        }
-        method.meter().received(message.length);
-        open.message(message);
-        if (!method.rpc().isClientStreaming()) {
-            halfClose();
+        if (isReceiving()) {
+            method.meter().received(message.length);
+            call.message(message);
+            if (!method.rpc().isClientStreaming()) {
+                halfClose();
+            }
         }
     }
 
     /** The client sends no more messages, but still receives responses. */
     void halfClose() {
-        StreamCall open = call;
-        if (open != null && !halfClosed) {
+        if (isReceiving()) {
             halfClosed = true;
-            attempt(open::halfClose);
+            attempt(call::halfClose);
         }
     }
 
@@ -162,32 +162,21 @@ final class GatewayStream implements StreamSink {
         }
     }
 
-    /** Cancels the call and reports an error of the gateway itself. */
+    /** Cancels the call and reports an error. */
     private void fail(EtcdException error) {
         if (!ended) {
             close(error.code());
-            sendError(error);
+            output.fail(error.code(), JsonEncoder.errorLine(error.code(), error.text()));
         }
     }
 
     private void close(int code) {
         StreamCall open = call;
-        ended(code);
-        if (open != null) {
-            open.cancel();
-        }
-    }
-
-    private void ended(int code) {
         ended = true;
-        call = null;
+        call = StreamCall.CLOSED;
         vertx.cancelTimer(deadlineTimer);
         method.meter().handled(code, System.nanoTime() - startedNanos);
-    }
-
-    private void sendError(EtcdException error) {
-        output.sendError(error.code(), JsonEncoder.errorLine(error.code(), error.text()));
-        output.end();
+        open.cancel();
     }
 
     @Override
@@ -236,14 +225,12 @@ final class GatewayStream implements StreamSink {
 
     @Override
     public void end(@Nullable EtcdException error) {
-        if (ended) {
-            return;
-        }
-        ended(error == null ? GrpcStatus.OK.code() : error.code());
-        if (error == null) {
+        call = StreamCall.CLOSED; // the backend needs no cancellation
+        if (error != null) {
+            fail(error);
+        } else if (!ended) {
+            close(GrpcStatus.OK.code());
             output.end();
-        } else {
-            sendError(error);
         }
     }
 }

@@ -9,11 +9,11 @@ import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.query.Schema;
 import dev.rollcall.agent.http.consul.query.TableQueries;
 import dev.rollcall.agent.http.consul.query.TableQueries.Elements;
+import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.net.Authority;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.NodeState;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -174,21 +174,13 @@ final class ClusterRoutes {
 
     private void members(RoutingContext context, Consumer<List<JsonObject>> respond) {
         // A cached future completes on the event loop of an earlier request.
-        Context eventLoop = context.vertx().getOrCreateContext();
-        members()
-                .onComplete(members -> eventLoop.runOnContext(ignored -> {
-                    if (members.succeeded()) {
-                        respond.accept(members.result().stream()
-                                .map(JsonObject.class::cast)
-                                .toList());
-                    } else if (StoreErrors.isDenied(members.cause())) {
-                        context.fail(members.cause());
-                    } else {
-                        String cause = members.cause().getMessage();
-                        ConsulResponse.error(
-                                context, 500, "No cluster leader: the member list is not available: " + cause);
-                    }
-                }));
+        ContextLoop.completeOn(context.vertx().getOrCreateContext(), members())
+                .onSuccess(all ->
+                        respond.accept(all.stream().map(JsonObject.class::cast).toList()))
+                .onFailure(cause -> {
+                    String text = "No cluster leader: the member list is not available: " + cause.getMessage();
+                    context.fail(StoreErrors.isDenied(cause) ? cause : new RejectedException(500, text));
+                });
     }
 
     private synchronized Future<JsonArray> members() {

@@ -73,17 +73,14 @@ public final class AgentListRoutes {
             String name = DiscoveryRoutes.serviceOf(context);
             ReadScope.of(ApiRequest.of(context))
                     .require(name)
-                    .map(permitted -> {
-                        list(context, name);
-                        return name;
-                    })
+                    .compose(permitted -> list(context, name))
                     .onFailure(context::fail);
         });
     }
 
-    private void list(RoutingContext context, @Nullable String service) {
+    private Future<Void> list(RoutingContext context, @Nullable String service) {
         Context loop = context.vertx().getOrCreateContext();
-        turn().onSuccess(admitted -> loop.runOnContext(task -> read(service)
+        return turn().onSuccess(admitted -> loop.runOnContext(task -> read(service)
                 .compose(all -> readable(context, all.entries()).map(shown -> new Listing(shown, all.incomplete())))
                 .onComplete(ended -> endTurn())
                 .onComplete(

@@ -28,10 +28,8 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiConsumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -157,10 +155,10 @@ public final class KvRoutes {
         mount(router, "/v1/kv/*", HttpMethod.GET, (to, context) -> to.keys().get(context));
         mount(router, "/v1/kv/*", HttpMethod.PUT, (to, context) -> to.keys().put(context));
         mount(router, "/v1/kv/*", HttpMethod.DELETE, (to, context) -> to.keys().delete(context));
-        refuseOtherMethods(router, "/v1/kv/*", HttpMethod.GET, HttpMethod.PUT, HttpMethod.DELETE);
+        refuseOtherMethods(router, "/v1/kv/*", "GET,PUT,DELETE");
         mount(router, TXN, HttpMethod.PUT, (to, context) -> to.transactions().handle(context))
                 .handler(TxnHandler::resume);
-        refuseOtherMethods(router, TXN, HttpMethod.PUT);
+        refuseOtherMethods(router, TXN, "PUT");
         mountSession(router, "create", HttpMethod.PUT, SessionHandlers::create);
         mountSession(router, "renew/*", HttpMethod.PUT, SessionHandlers::renew);
         mountSession(router, "destroy/*", HttpMethod.PUT, SessionHandlers::destroy);
@@ -173,7 +171,7 @@ public final class KvRoutes {
             Router router, String name, HttpMethod method, BiConsumer<SessionHandlers, RoutingContext> handler) {
         String path = "/v1/session/" + name;
         mount(router, path, method, (to, context) -> handler.accept(to.sessions(), context));
-        refuseOtherMethods(router, path, method);
+        refuseOtherMethods(router, path, method.name());
     }
 
     private Route mount(Router router, String path, HttpMethod method, BiConsumer<Handlers, RoutingContext> handler) {
@@ -205,8 +203,7 @@ public final class KvRoutes {
                 });
     }
 
-    private static void refuseOtherMethods(Router router, String path, HttpMethod... allowed) {
-        String names = "OPTIONS," + Arrays.stream(allowed).map(HttpMethod::name).collect(Collectors.joining(","));
-        router.route(path).handler(AllowedMethods.refuse(names, ConsulResponse::error));
+    private static void refuseOtherMethods(Router router, String path, String allowed) {
+        router.route(path).handler(AllowedMethods.refuse("OPTIONS," + allowed, ConsulResponse::error));
     }
 }
