@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * ReceiveMemory} is used up, it stops, and HTTP/2 flow control stops the server. Confined to the context of the response. Source: gRPC
  * over HTTP/2, "Length-Prefixed-Message".
  */
-final class ResponseReader {
+final class ResponseReader implements ReceiveMemory.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(ResponseReader.class);
 
     static final int PREFIX_BYTES = Byte.BYTES + Integer.BYTES;
@@ -40,7 +40,8 @@ final class ResponseReader {
     private final int maxBytes;
     private final GrpcCall.Listener listener;
     private final Consumer<EtcdException> abort;
-    private final ReceiveMemory.Receiver receiver;
+    private final EtcdError refusal;
+    private final Context context = Objects.requireNonNull(Vertx.currentContext());
     private final byte[] prefix = new byte[PREFIX_BYTES];
     private int prefixBytes;
     private int length;
@@ -79,7 +80,7 @@ final class ResponseReader {
         this.maxBytes = maxBytes;
         this.listener = listener;
         this.abort = abort;
-        this.receiver = new Receiver(Objects.requireNonNull(Vertx.currentContext()), refusal);
+        this.refusal = refusal;
         response.handler(data -> {
             unread = data;
             position = 0;
@@ -109,7 +110,7 @@ final class ResponseReader {
         message = null;
         release();
         if (stop != Stop.NONE) {
-            memory.forget(receiver);
+            memory.forget(this);
         }
     }
 
@@ -207,7 +208,7 @@ final class ResponseReader {
             abort.accept(EtcdError.CANCELED.exception());
         } else if (!listener.isReady()) {
             awaitListener();
-        } else if (memory.reserve(receiver, length)) {
+        } else if (memory.reserve(this, length)) {
             allocate();
         } else {
             stop = Stop.WAITING;
@@ -223,17 +224,31 @@ final class ResponseReader {
 
     private void awaitListener() {
         stop = Stop.SLOW;
-        memory.slow(receiver);
+        memory.slow(this);
         listener.onReady(() -> {
             if (stop == Stop.SLOW && !closed) {
                 stop = Stop.NONE;
-                memory.forget(receiver);
+                memory.forget(this);
                 read();
             }
         });
     }
 
-    private void granted() {
+    @Override
+    public void granted() {
+        context.runOnContext(v -> useGrant());
+    }
+
+    @Override
+    public void evict() {
+        context.runOnContext(v -> {
+            if (stop != Stop.NONE) {
+                abort.accept(refusal.exception());
+            }
+        });
+    }
+
+    private void useGrant() {
         if (closed) {
             memory.release(length);
             return;
@@ -246,29 +261,5 @@ final class ResponseReader {
             awaitListener();
         }
         read();
-    }
-
-    private final class Receiver implements ReceiveMemory.Receiver {
-        private final Context context;
-        private final EtcdError refusal;
-
-        Receiver(Context context, EtcdError refusal) {
-            this.context = context;
-            this.refusal = refusal;
-        }
-
-        @Override
-        public void granted() {
-            context.runOnContext(v -> ResponseReader.this.granted());
-        }
-
-        @Override
-        public void evict() {
-            context.runOnContext(v -> {
-                if (stop != Stop.NONE) {
-                    abort.accept(refusal.exception());
-                }
-            });
-        }
     }
 }

@@ -5,6 +5,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerRequest;
+import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -102,11 +103,7 @@ final class ConnectionTimeouts extends ChannelInboundHandlerAdapter {
     }
 
     private ChannelHandlerContext context() {
-        ChannelHandlerContext added = context;
-        if (added == null) {
-            throw new IllegalStateException("not in a pipeline yet");
-        }
-        return added;
+        return Objects.requireNonNull(context, "not in a pipeline yet");
     }
 
     private void schedule(long nanos, Runnable task) {

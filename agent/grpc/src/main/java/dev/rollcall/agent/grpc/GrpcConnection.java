@@ -333,11 +333,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
     }
 
     private ChannelHandlerContext channel() {
-        ChannelHandlerContext added = channel;
-        if (added == null) {
-            throw new IllegalStateException("not in a pipeline yet");
-        }
-        return added;
+        return Objects.requireNonNull(channel, "not in a pipeline yet");
     }
 
     // The calls.
@@ -460,12 +456,8 @@ final class GrpcConnection extends Http2ConnectionHandler {
         onError(channel(), true, cause);
     }
 
-    boolean hasMemoryForRequest() {
-        return limiter.hasMemoryForRequest();
-    }
-
-    boolean admitsAtOnce(int requestBytes) {
-        return limiter.admitsAtOnce(requestBytes);
+    EventLoopLimiter limiter() {
+        return limiter;
     }
 
     void countLargeRequestBytes(int more) {
@@ -475,10 +467,6 @@ final class GrpcConnection extends Http2ConnectionHandler {
     /** Bytes that the client has sent of all large requests that had their memory. */
     long largeRequestBytes() {
         return largeRequestBytes;
-    }
-
-    LargeRequestQueue largeRequests() {
-        return limiter.largeRequests();
     }
 
     /** Counts a call that is refused for lack of memory, and returns its status. */
@@ -605,14 +593,6 @@ final class GrpcConnection extends Http2ConnectionHandler {
      */
     boolean isWritable(boolean idle) {
         return (idle || channel().channel().isWritable()) && limiter.hasMemoryForResponse();
-    }
-
-    boolean acceptsResponse(int bytes) {
-        boolean accepts = bytes <= EventLoopLimiter.SMALL_BYTES || limiter.hasMemoryForResponse();
-        if (!accepts) {
-            limiter.countRefusal();
-        }
-        return accepts;
     }
 
     void awaitWritable(ServerCall call) {

@@ -46,7 +46,7 @@ final class LargeRequest {
         this.stream = stream;
         this.reader = reader;
         this.flow = connection.decoder().flowController();
-        this.queue = connection.largeRequests();
+        this.queue = connection.limiter().largeRequests();
         // The two windows differ until the client has acknowledged the settings.
         int windowBytes = Math.max(reader.windowBytes(), flow.initialWindowSize());
         this.reservation = new LargeRequestQueue.Reservation(connection, reader.length(), windowBytes);

@@ -202,7 +202,12 @@ public final class ServerCall {
 
     /** Whether there is memory for a response of this size; always for a small one. A refusal is counted. */
     public boolean acceptsResponse(int bytes) {
-        return connection.acceptsResponse(bytes);
+        EventLoopLimiter limiter = connection.limiter();
+        boolean accepts = bytes <= EventLoopLimiter.SMALL_BYTES || limiter.hasMemoryForResponse();
+        if (!accepts) {
+            limiter.countRefusal();
+        }
+        return accepts;
     }
 
     void start(CallHandler handler, Http2Headers headers) {
@@ -256,7 +261,7 @@ public final class ServerCall {
             close(UnaryListener.SECOND_MESSAGE); // it would use the reservation of the first one
         }
         if (large == null && reader.isLarge()) {
-            if (connection.admitsAtOnce(reader.length())) {
+            if (connection.limiter().admitsAtOnce(reader.length())) {
                 reader.allocate();
             } else {
                 large = new LargeRequest(connection, this, stream, reader);
@@ -265,7 +270,7 @@ public final class ServerCall {
         int returned = large == null ? bytes : large.received(bytes);
         boolean counted = isClosed() || (large != null && large.isReserved());
         holdRequest(counted ? 0 : reader.heldBytes() + keptBytes);
-        if (heldRequestBytes > 0 && !connection.hasMemoryForRequest()) {
+        if (heldRequestBytes > 0 && !connection.limiter().hasMemoryForRequest()) {
             refuse();
         }
         return returned;
