@@ -8,25 +8,19 @@ import java.util.List;
 
 /**
  * Rejects commands while an alarm is raised. {@code NOSPACE} rejects commands that add data and allows those that free
- * space; {@code CORRUPT} rejects every change. The check during apply is decisive; callers may check earlier to avoid a
- * proposal.
+ * space; {@code CORRUPT} rejects every change. The check during apply is decisive; a member may check earlier
+ * to avoid a proposal.
  */
-public final class Admission {
-    private final AlarmTable alarms;
-
-    public Admission(AlarmTable alarms) {
-        this.alarms = alarms;
-    }
-
+record Admission(AlarmTable alarms) {
     /** Checks any command except alarms and published member attributes. */
-    public void checkChange() {
+    void checkChange() {
         if (alarms.raised(AlarmType.CORRUPT)) {
             throw EtcdError.CORRUPT.exception();
         }
     }
 
     /** Checks a put or a lease grant. */
-    public void checkAddition() {
+    void checkAddition() {
         checkChange();
         if (alarms.raised(AlarmType.NOSPACE)) {
             throw EtcdError.NO_SPACE.exception();
@@ -34,7 +28,7 @@ public final class Admission {
     }
 
     /** Checks a transaction, which counts as an addition if any of its branches contains a put. */
-    public void checkTxn(TxnRequest request) {
+    void checkTxn(TxnRequest request) {
         checkChange();
         if (alarms.raised(AlarmType.NOSPACE) && puts(request)) {
             throw EtcdError.NO_SPACE.exception();

@@ -2,36 +2,21 @@ package dev.rollcall.storage.apply;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.MessageLite;
 import dev.rollcall.storage.api.AccessToken;
-import dev.rollcall.storage.api.AuthDisableResponse;
-import dev.rollcall.storage.api.AuthEnableResponse;
 import dev.rollcall.storage.api.AuthRoleAddRequest;
-import dev.rollcall.storage.api.AuthRoleAddResponse;
 import dev.rollcall.storage.api.AuthRoleDeleteRequest;
-import dev.rollcall.storage.api.AuthRoleDeleteResponse;
 import dev.rollcall.storage.api.AuthRoleGrantPermissionRequest;
-import dev.rollcall.storage.api.AuthRoleGrantPermissionResponse;
 import dev.rollcall.storage.api.AuthRoleRevokePermissionRequest;
-import dev.rollcall.storage.api.AuthRoleRevokePermissionResponse;
 import dev.rollcall.storage.api.AuthUserAddRequest;
-import dev.rollcall.storage.api.AuthUserAddResponse;
 import dev.rollcall.storage.api.AuthUserChangePasswordRequest;
-import dev.rollcall.storage.api.AuthUserChangePasswordResponse;
 import dev.rollcall.storage.api.AuthUserDeleteRequest;
-import dev.rollcall.storage.api.AuthUserDeleteResponse;
 import dev.rollcall.storage.api.AuthUserGrantRoleRequest;
-import dev.rollcall.storage.api.AuthUserGrantRoleResponse;
 import dev.rollcall.storage.api.AuthUserRevokeRoleRequest;
-import dev.rollcall.storage.api.AuthUserRevokeRoleResponse;
-import dev.rollcall.storage.api.AuthenticateResponse;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Permission;
 import dev.rollcall.storage.api.Role;
-import dev.rollcall.storage.api.TokenCreateResponse;
 import dev.rollcall.storage.api.TokenRevokeRequest;
-import dev.rollcall.storage.api.TokenRevokeResponse;
 import dev.rollcall.storage.api.User;
 import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.AuthTable;
@@ -57,13 +42,14 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
     private static final int TOKENS_MAX = 10_000;
 
     /** Executes a command of the user, which needs the role {@code root} except to log in. */
-    MessageLite execute(CommandKind kind, ByteString body, Principal principal, long index)
+    void execute(CommandKind kind, ByteString body, Principal principal, long index)
             throws InvalidProtocolBufferException {
         if (kind == CommandKind.AUTHENTICATE) {
-            return authenticate(TokenGrant.decode(body), index);
+            authenticate(TokenGrant.decode(body), index);
+            return;
         }
         table.state().checkRoot(principal);
-        return switch (kind) {
+        switch (kind) {
             case AUTH_ENABLE -> enable();
             case AUTH_DISABLE -> disable();
             case USER_ADD -> addUser(AuthUserAddRequest.parseFrom(body));
@@ -78,10 +64,10 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
             case TOKEN_CREATE -> createToken(AccessToken.parseFrom(body));
             case TOKEN_REVOKE -> revokeToken(TokenRevokeRequest.parseFrom(body).getId());
             default -> throw new IllegalStateException(kind + " does not change the auth store");
-        };
+        }
     }
 
-    private AuthenticateResponse authenticate(TokenGrant grant, long index) {
+    private void authenticate(TokenGrant grant, long index) {
         AuthState state = table.state();
         if (!state.enabled()) {
             throw EtcdError.AUTH_NOT_ENABLED.exception();
@@ -91,11 +77,10 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
             throw EtcdError.AUTH_FAILED.exception();
         }
         table.listener().loggedIn(grant, index);
-        return AuthenticateResponse.getDefaultInstance();
     }
 
     /** Has no effect if authentication is enabled already. */
-    private AuthEnableResponse enable() {
+    private void enable() {
         AuthState state = table.state();
         if (!state.enabled()) {
             User root = state.user(ROOT);
@@ -109,17 +94,15 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
             pending.auth(AuthTable.settings(enabled));
             table.set(enabled);
         }
-        return AuthEnableResponse.getDefaultInstance();
     }
 
-    private AuthDisableResponse disable() {
+    private void disable() {
         if (table.state().enabled()) {
             change(table.state().withEnabled(false));
         }
-        return AuthDisableResponse.getDefaultInstance();
     }
 
-    private AuthUserAddResponse addUser(AuthUserAddRequest request) {
+    private void addUser(AuthUserAddRequest request) {
         if (request.getName().isEmpty()) {
             throw EtcdError.USER_EMPTY.exception();
         }
@@ -135,11 +118,10 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
         if (!request.getOptions().getNoPassword()) {
             user.setPassword(request.getHashedPasswordBytes());
         }
-        change(put(table.state(), user.build()));
-        return AuthUserAddResponse.getDefaultInstance();
+        change(user.build());
     }
 
-    private AuthUserDeleteResponse deleteUser(AuthUserDeleteRequest request) {
+    private void deleteUser(AuthUserDeleteRequest request) {
         if (table.state().enabled() && request.getName().equals(ROOT)) {
             throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
         }
@@ -147,21 +129,19 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
         pending.auth(new AuthRow(AuthRow.Kind.USER, name, null));
         change(table.state().withUsers(users -> users.remove(name)));
         table.listener().loggedOut(name);
-        return AuthUserDeleteResponse.getDefaultInstance();
     }
 
-    private AuthUserChangePasswordResponse changePassword(AuthUserChangePasswordRequest request) {
+    private void changePassword(AuthUserChangePasswordRequest request) {
         User user = existingUser(request.getName());
         User.Builder changed = user.toBuilder();
         if (!user.getOptions().getNoPassword()) {
             changed.setPassword(request.getHashedPasswordBytes());
         }
-        change(put(table.state(), changed.build()));
+        change(changed.build());
         table.listener().loggedOut(request.getName());
-        return AuthUserChangePasswordResponse.getDefaultInstance();
     }
 
-    private AuthUserGrantRoleResponse grantRole(AuthUserGrantRoleRequest request) {
+    private void grantRole(AuthUserGrantRoleRequest request) {
         User user = existingUser(request.getUser());
         String role = request.getRole();
         if (!role.equals(ROOT)) {
@@ -171,14 +151,11 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
             List<String> roles = new ArrayList<>(user.getRolesList());
             roles.add(role);
             roles.sort(null);
-            change(put(
-                    table.state(),
-                    user.toBuilder().clearRoles().addAllRoles(roles).build()));
+            change(user.toBuilder().clearRoles().addAllRoles(roles).build());
         }
-        return AuthUserGrantRoleResponse.getDefaultInstance();
     }
 
-    private AuthUserRevokeRoleResponse revokeRole(AuthUserRevokeRoleRequest request) {
+    private void revokeRole(AuthUserRevokeRoleRequest request) {
         boolean ofRoot = request.getName().equals(ROOT) && request.getRole().equals(ROOT);
         if (table.state().enabled() && ofRoot) {
             throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
@@ -187,8 +164,7 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
         if (!user.getRolesList().contains(request.getRole())) {
             throw EtcdError.ROLE_NOT_GRANTED.exception();
         }
-        change(put(table.state(), without(user, request.getRole())));
-        return AuthUserRevokeRoleResponse.getDefaultInstance();
+        change(without(user, request.getRole()));
     }
 
     private static User without(User user, String role) {
@@ -197,22 +173,19 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
         return user.toBuilder().clearRoles().addAllRoles(rest).build();
     }
 
-    private AuthRoleAddResponse addRole(AuthRoleAddRequest request) {
+    private void addRole(AuthRoleAddRequest request) {
         if (request.getName().isEmpty()) {
             throw EtcdError.ROLE_EMPTY.exception();
         }
         if (table.state().roles().containsKey(request.getName())) {
             throw EtcdError.ROLE_EXISTS.exception();
         }
-        change(put(
-                table.state(),
-                Role.newBuilder()
-                        .setName(ByteString.copyFromUtf8(request.getName()))
-                        .build()));
-        return AuthRoleAddResponse.getDefaultInstance();
+        change(Role.newBuilder()
+                .setName(ByteString.copyFromUtf8(request.getName()))
+                .build());
     }
 
-    private AuthRoleDeleteResponse deleteRole(AuthRoleDeleteRequest request) {
+    private void deleteRole(AuthRoleDeleteRequest request) {
         String name = request.getRole();
         if (table.state().enabled() && name.equals(ROOT)) {
             throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
@@ -224,10 +197,9 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
                 .map(user -> without(user, name))
                 .toList();
         change(put(table.state().withRoles(roles -> roles.remove(name)), holders));
-        return AuthRoleDeleteResponse.getDefaultInstance();
     }
 
-    private AuthRoleGrantPermissionResponse grantPermission(AuthRoleGrantPermissionRequest request) {
+    private void grantPermission(AuthRoleGrantPermissionRequest request) {
         if (!request.hasPerm()) {
             throw EtcdError.PERMISSION_NOT_GIVEN.exception();
         }
@@ -240,22 +212,20 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
         permissions.removeIf(known -> isSameRange(known, granted.getKey(), granted.getRangeEnd()));
         permissions.add(granted);
         permissions.sort(Comparator.comparing(Permission::getKey, BYTE_ORDER));
-        change(put(table.state(), with(role, permissions)));
-        return AuthRoleGrantPermissionResponse.getDefaultInstance();
+        change(with(role, permissions));
     }
 
-    private AuthRoleRevokePermissionResponse revokePermission(AuthRoleRevokePermissionRequest request) {
+    private void revokePermission(AuthRoleRevokePermissionRequest request) {
         Role role = existingRole(request.getRole());
         List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
         if (!permissions.removeIf(known -> isSameRange(known, request.getKey(), request.getRangeEnd()))) {
             throw EtcdError.PERMISSION_NOT_GRANTED.exception();
         }
-        change(put(table.state(), with(role, permissions)));
-        return AuthRoleRevokePermissionResponse.getDefaultInstance();
+        change(with(role, permissions));
     }
 
     /** Tokens create no auth revision, which would end all JSON Web Tokens. */
-    private MessageLite createToken(AccessToken token) {
+    private void createToken(AccessToken token) {
         User user = existingUser(token.getUser());
         List<AccessToken> before = UserTokens.of(user);
         List<AccessToken> kept = before.stream()
@@ -273,11 +243,10 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
         }
         List<AccessToken> after = new ArrayList<>(kept);
         after.add(token);
-        table.set(put(table.state(), UserTokens.with(user, after)));
-        return TokenCreateResponse.getDefaultInstance();
+        table.set(put(table.state(), List.of(UserTokens.with(user, after))));
     }
 
-    private MessageLite revokeToken(String id) {
+    private void revokeToken(String id) {
         AccessToken token = table.state().tokens().get(id);
         if (token == null) {
             throw AuthState.tokenNotFound();
@@ -286,8 +255,7 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
         List<AccessToken> rest = UserTokens.of(user).stream()
                 .filter(other -> !other.equals(token))
                 .toList();
-        table.set(put(table.state(), UserTokens.with(user, rest)));
-        return TokenRevokeResponse.getDefaultInstance();
+        table.set(put(table.state(), List.of(UserTokens.with(user, rest))));
     }
 
     private static boolean isSameRange(Permission permission, ByteString key, ByteString rangeEnd) {
@@ -317,8 +285,8 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
         return role;
     }
 
-    private AuthState put(AuthState state, User user) {
-        return put(state, List.of(user));
+    private void change(User user) {
+        change(put(table.state(), List.of(user)));
     }
 
     private AuthState put(AuthState state, List<User> changed) {
@@ -327,10 +295,10 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
                 users -> changed.forEach(user -> users.put(user.getName().toStringUtf8(), user)));
     }
 
-    private AuthState put(AuthState state, Role role) {
+    private void change(Role role) {
         AuthRow row = AuthTable.row(role);
         pending.auth(row);
-        return state.withRoles(roles -> roles.put(row.name(), role));
+        change(table.state().withRoles(roles -> roles.put(row.name(), role)));
     }
 
     /** Puts a state into effect at the next auth revision. */

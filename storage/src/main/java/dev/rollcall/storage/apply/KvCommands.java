@@ -16,17 +16,7 @@ import java.util.List;
  * Applies puts and deletes, alone or inside a transaction. A check that changes nothing comes first; the change itself
  * cannot fail. Owned by the apply thread. Source: etcd v3.6, {@code server/etcdserver/txn}.
  */
-final class KvCommands {
-    private final KvWriter writer;
-    private final LeaseTable leases;
-    private final int maxChanges;
-
-    KvCommands(KvWriter writer, LeaseTable leases, int maxChanges) {
-        this.writer = writer;
-        this.leases = leases;
-        this.maxChanges = maxChanges;
-    }
-
+record KvCommands(KvWriter writer, LeaseTable leases, int maxChanges) {
     void check(PutRequest request) {
         checkLease(request);
         checkPrevious(request);
@@ -86,7 +76,7 @@ final class KvCommands {
     }
 
     DeleteRangeResponse.Builder delete(DeleteRangeRequest request, ResponseReservation budget) {
-        writer.operations().delete();
+        writer.operations().deletes.increment();
         budget.change(writer, request.getPrevKv(), request.getKey(), request.getRangeEnd());
         DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
         List<byte[]> keys = writer.keys(range(request), maxChanges);

@@ -14,21 +14,7 @@ import dev.rollcall.storage.row.LeaseRow;
  * Applies lease grants, revocations and expiries. Revoking a lease deletes its keys in byte order and creates one revision,
  * or several if the keys do not fit in one. Owned by the apply thread.
  */
-final class LeaseCommands {
-    private final LeaseTable table;
-    private final Lessor lessor;
-    private final KvWriter writer;
-    private final PendingBatch pending;
-    private final int maxChanges;
-
-    LeaseCommands(LeaseTable table, Lessor lessor, KvWriter writer, PendingBatch pending, int maxChanges) {
-        this.table = table;
-        this.lessor = lessor;
-        this.writer = writer;
-        this.pending = pending;
-        this.maxChanges = maxChanges;
-    }
-
+record LeaseCommands(LeaseTable table, Lessor lessor, KvWriter writer, PendingBatch pending, int maxChanges) {
     LeaseGrantResponse grant(LeaseGrantRequest request, long index) {
         if (request.getID() == 0) {
             throw EtcdError.LEASE_NOT_FOUND.exception();
@@ -56,7 +42,7 @@ final class LeaseCommands {
         int changes = 0;
         writer.operations().request(lease.keys().size());
         for (byte[] key : lease.keys()) {
-            writer.operations().delete();
+            writer.operations().deletes.increment();
             if (!writer.delete(key)) {
                 throw new IllegalStateException("lease " + leaseId + " has a key that does not exist");
             }
@@ -68,7 +54,7 @@ final class LeaseCommands {
         table.remove(leaseId);
         pending.revoked(leaseId);
         lessor.revoked(leaseId);
-        table.counts().revoke();
+        table.counts().revoked.increment();
     }
 
     /**
@@ -83,7 +69,7 @@ final class LeaseCommands {
             LeaseRow row = table.get(item.leaseId());
             if (row != null && row.grantIndex() == item.grantIndex()) {
                 revoke(item.leaseId());
-                table.counts().expire();
+                table.counts().expired.increment();
             }
         }
     }

@@ -2,6 +2,7 @@ package dev.rollcall.storage.apply;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Empty;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
@@ -267,30 +268,16 @@ public final class ReplicatedState {
             case MEMBER_UPDATE -> {
                 return memberCommands.update(MemberUpdateRequest.parseFrom(body));
             }
-            case ROLE_GRANT_PERMISSION -> {
-                MessageLite granted = authCommands.execute(command.kind(), body, principal, entry.index());
-                trackUsage(AuthRoleGrantPermissionRequest.parseFrom(body).getPerm());
-                return granted;
-            }
-            case AUTH_ENABLE,
-                    AUTH_DISABLE,
-                    USER_ADD,
-                    USER_DELETE,
-                    USER_CHANGE_PASSWORD,
-                    USER_GRANT_ROLE,
-                    USER_REVOKE_ROLE,
-                    ROLE_ADD,
-                    ROLE_DELETE,
-                    ROLE_REVOKE_PERMISSION,
-                    TOKEN_CREATE,
-                    TOKEN_REVOKE,
-                    AUTHENTICATE -> {
-                return authCommands.execute(command.kind(), body, principal, entry.index());
-            }
             case MEMBER_ADD, MEMBER_PROMOTE, MEMBER_REMOVE ->
                 throw new IllegalStateException(command.kind() + " requires a CONFIG entry");
+            default -> {
+                authCommands.execute(command.kind(), body, principal, entry.index());
+                if (command.kind() == CommandKind.ROLE_GRANT_PERMISSION) {
+                    trackUsage(AuthRoleGrantPermissionRequest.parseFrom(body).getPerm());
+                }
+                return Empty.getDefaultInstance(); // the responses to these commands have only a header
+            }
         }
-        throw new IllegalStateException("no command of kind " + command.kind());
     }
 
     /** Parses without copying byte strings. The stored parts of a request are copied later. */

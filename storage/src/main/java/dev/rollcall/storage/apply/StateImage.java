@@ -10,17 +10,20 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** The content of a state file, read at start. */
-public interface StateImage {
-    StateMeta meta();
-
-    List<LeaseRow> leases();
-
-    List<AlarmRow> alarms();
-
-    List<MemberRow> members();
-
-    List<AuthRow> auth();
-
+public record StateImage(
+        StateMeta meta,
+        List<LeaseRow> leases,
+        List<AlarmRow> alarms,
+        List<MemberRow> members,
+        List<AuthRow> auth,
+        Consumer<Consumer<KvRow>> rows) {
     /** Passes every row in the order of row ids. The state keeps only the size of a value, and loads it on demand. */
-    void forEachRow(Consumer<KvRow> consumer);
+    public void forEachRow(Consumer<KvRow> consumer) {
+        rows.accept(consumer);
+    }
+
+    /** The same content, which shows each row to an observer while it is read. */
+    public StateImage observedBy(Consumer<KvRow> observer) {
+        return new StateImage(meta, leases, alarms, members, auth, consumer -> forEachRow(observer.andThen(consumer)));
+    }
 }

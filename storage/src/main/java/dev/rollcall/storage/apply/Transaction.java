@@ -9,7 +9,6 @@ import dev.rollcall.storage.mvcc.KvWriter;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.function.Consumer;
 
 /**
  * Applies a transaction in three steps: select the branches, check all their operations, run them.
@@ -27,6 +26,9 @@ final class Transaction {
     private final ResponseReservation budget;
     private final Path path;
 
+    /** All operations on keys in execution order, because the first failing check determines the client's error. */
+    private final List<RequestOp> operations = new ArrayList<>();
+
     Transaction(TxnRequest request, KvCommands commands, KvWriter writer, ResponseReservation budget) {
         this.commands = commands;
         this.writer = writer;
@@ -41,6 +43,8 @@ final class Transaction {
         for (RequestOp op : ops) {
             if (op.hasRequestTxn()) {
                 nested.add(choose(op.getRequestTxn()));
+            } else {
+                operations.add(op);
             }
         }
         return new Path(succeeded, ops, nested);
@@ -48,59 +52,23 @@ final class Transaction {
 
     /** Checks and runs the transaction. */
     TxnResponse.Builder run() {
-        checkPuts(path);
-        checkRanges(path);
-        commands.checkCount(countChanges(path));
-        writer.operations().request(countOperations(path));
-        return run(path);
-    }
-
-    private void checkPuts(Path on) {
-        forEachOperation(on, op -> {
+        long changes = 0;
+        for (RequestOp op : operations) {
             if (op.hasRequestPut()) {
                 commands.checkInTxn(op.getRequestPut());
+                changes++;
             }
-        });
-    }
-
-    private void checkRanges(Path on) {
-        forEachOperation(on, op -> {
+        }
+        for (RequestOp op : operations) {
             if (op.hasRequestRange()) {
                 writer.checkReadable(op.getRequestRange());
-            }
-        });
-    }
-
-    /** Visits all operations in execution order, because the first failing check determines the client's error. */
-    private static void forEachOperation(Path on, Consumer<RequestOp> check) {
-        Iterator<Path> nested = on.nested.iterator();
-        for (RequestOp op : on.ops) {
-            if (op.hasRequestTxn()) {
-                forEachOperation(nested.next(), check);
-            } else {
-                check.accept(op);
-            }
-        }
-    }
-
-    private static int countOperations(Path on) {
-        int nested = on.nested.stream().mapToInt(Transaction::countOperations).sum();
-        return on.ops.size() - on.nested.size() + nested;
-    }
-
-    private long countChanges(Path on) {
-        long count = 0;
-        for (RequestOp op : on.ops) {
-            if (op.hasRequestPut()) {
-                count++;
             } else if (op.hasRequestDeleteRange()) {
-                count += commands.count(op.getRequestDeleteRange());
+                changes += commands.count(op.getRequestDeleteRange());
             }
         }
-        for (Path inner : on.nested) {
-            count += countChanges(inner);
-        }
-        return count;
+        commands.checkCount(changes);
+        writer.operations().request(operations.size());
+        return run(path);
     }
 
     private TxnResponse.Builder run(Path on) {

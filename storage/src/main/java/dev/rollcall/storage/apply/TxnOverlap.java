@@ -4,10 +4,9 @@ import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.mvcc.KeyInterval;
+import dev.rollcall.storage.mvcc.KeyRanges;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -29,8 +28,7 @@ final class TxnOverlap {
     /** Keys that a list of operations may put and delete. */
     private static final class TouchedKeys {
         final TreeSet<byte[]> puts = new TreeSet<>(Arrays::compareUnsigned);
-        /** Disjoint ranges: first key to end key, exclusive. An empty end key means unbounded. */
-        final TreeMap<byte[], byte[]> deletes = new TreeMap<>(Arrays::compareUnsigned);
+        final KeyRanges deletes = new KeyRanges(List.of());
 
         void put(byte[] key) {
             checkPut(key);
@@ -38,43 +36,21 @@ final class TxnOverlap {
         }
 
         private void checkPut(byte[] key) {
-            if (deleted(key) || puts.contains(key)) {
+            if (deletes.around(key) != null || puts.contains(key)) {
                 throw EtcdError.DUPLICATE_KEY.exception();
             }
         }
 
-        boolean deleted(byte[] key) {
-            Map.Entry<byte[], byte[]> range = deletes.floorEntry(key);
-            return range != null && before(key, range.getValue());
+        void delete(KeyInterval range) {
+            checkDelete(range);
+            deletes.add(range);
         }
 
-        void delete(byte[] from, byte[] to) {
-            checkDelete(from, to);
-            addRange(from, to);
-        }
-
-        private void checkDelete(byte[] from, byte[] to) {
-            byte[] put = puts.ceiling(from);
-            if (put != null && before(put, to)) {
+        private void checkDelete(KeyInterval range) {
+            byte[] put = puts.ceiling(range.from());
+            if (put != null && range.contains(put)) {
                 throw EtcdError.DUPLICATE_KEY.exception();
             }
-        }
-
-        private void addRange(byte[] from, byte[] to) {
-            byte[] start = from;
-            byte[] end = to;
-            Map.Entry<byte[], byte[]> left = deletes.floorEntry(from);
-            if (left != null && !before(left.getValue(), from)) {
-                start = left.getKey();
-                end = later(end, left.getValue());
-            }
-            Map.Entry<byte[], byte[]> right = deletes.ceilingEntry(start);
-            while (right != null && !before(end, right.getKey())) {
-                end = later(end, right.getValue());
-                deletes.remove(right.getKey());
-                right = deletes.ceilingEntry(start);
-            }
-            deletes.put(start, end);
         }
 
         /**
@@ -90,16 +66,7 @@ final class TxnOverlap {
         /** Adds operations of the alternative branch, without a check. */
         void mergeAlternative(TouchedKeys other) {
             puts.addAll(other.puts);
-            other.deletes.forEach(this::addRange);
-        }
-
-        private static byte[] later(byte[] a, byte[] b) {
-            return a.length == 0 || b.length == 0 ? new byte[0] : Arrays.compareUnsigned(a, b) < 0 ? b : a;
-        }
-
-        /** Whether {@code key} is below {@code end}. An empty {@code end} is above every key. */
-        private static boolean before(byte[] key, byte[] end) {
-            return end.length == 0 || (key.length > 0 && Arrays.compareUnsigned(key, end) < 0);
+            other.deletes.forEach(deletes::add);
         }
     }
 
@@ -113,8 +80,7 @@ final class TxnOverlap {
                             op.getRequestDeleteRange().getKey(),
                             op.getRequestDeleteRange().getRangeEnd());
                     if (!range.isEmpty()) {
-                        byte[] to = range.to();
-                        all.delete(range.from(), to == null ? new byte[0] : to);
+                        all.delete(range);
                     }
                 }
                 case REQUEST_TXN -> {

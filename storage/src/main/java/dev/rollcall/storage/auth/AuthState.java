@@ -8,6 +8,7 @@ import dev.rollcall.storage.api.Permission;
 import dev.rollcall.storage.api.Role;
 import dev.rollcall.storage.api.User;
 import dev.rollcall.storage.mvcc.KeyInterval;
+import dev.rollcall.storage.mvcc.KeyRanges;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

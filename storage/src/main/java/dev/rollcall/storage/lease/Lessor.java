@@ -153,7 +153,7 @@ public final class Lessor {
         }
         timer.setDeadline(Math.max(timer.deadline(), fullDeadline(timer.row)));
         agents.renewed(leaseId, timer.row.ttlSeconds(), now);
-        table.counts().renew();
+        table.counts().renewed.increment();
         return timer.row.ttlSeconds();
     }
 

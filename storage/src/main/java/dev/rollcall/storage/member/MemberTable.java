@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +21,7 @@ public final class MemberTable {
     private volatile ConcurrentSkipListMap<Long, MemberRow> members =
             new ConcurrentSkipListMap<>(Long::compareUnsigned);
     private volatile ConcurrentSkipListSet<Long> removed = new ConcurrentSkipListSet<>(Long::compareUnsigned);
-    private volatile long version;
+    private final AtomicLong version = new AtomicLong();
 
     /** The member with this id, or null. */
     public @Nullable MemberRow get(long id) {
@@ -53,7 +54,7 @@ public final class MemberTable {
 
     /** Version of the table. It increases with every change. */
     public long version() {
-        return version;
+        return version.get();
     }
 
     /** A member other than {@code id} that uses one of these peer URLs, or null. */
@@ -102,19 +103,14 @@ public final class MemberTable {
         } else {
             members.put(row.id(), row);
         }
-        incrementVersion();
-    }
-
-    private void incrementVersion() {
-        long next = version + 1; // only the apply thread writes it
-        version = next;
+        version.incrementAndGet();
     }
 
     /** Replaces the content with that of another table, which must not be used afterwards. Apply thread. */
     public void adopt(MemberTable next) {
         removed = next.removed;
         members = next.members;
-        incrementVersion();
+        version.incrementAndGet();
     }
 
     /**

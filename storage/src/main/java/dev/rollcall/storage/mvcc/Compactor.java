@@ -30,14 +30,14 @@ public final class Compactor {
      * @throws dev.rollcall.storage.api.EtcdException if the revision is already compacted or in the future
      */
     public void schedule(long revision) {
-        long last = store.current().compactRevision();
+        long last = store.current().compactRevision;
         if (revision == 0 && last == 0) {
             return;
         }
         if (revision <= last) {
             throw EtcdError.COMPACTED.exception();
         }
-        if (revision > store.current().revision()) {
+        if (revision > store.current().revision) {
             throw EtcdError.FUTURE_REVISION.exception();
         }
         store.compact(revision);
@@ -45,7 +45,7 @@ public final class Compactor {
 
     /** Whether superseded revisions remain to be deleted, and no reader needs them. */
     public boolean pending() {
-        if (store.current().compactFinished() >= store.current().compactRevision()) {
+        if (store.current().compactFinished >= store.current().compactRevision) {
             return false;
         }
         if (target == 0) {
@@ -72,7 +72,7 @@ public final class Compactor {
             nextRow = store.current().log.sweep(nextRow, end, this::keep);
         }
         if (nextRow >= end) {
-            store.current().setCompactFinished(target);
+            store.current().compactFinished = target;
             restart();
         }
     }
@@ -90,7 +90,7 @@ public final class Compactor {
             return true;
         }
         store.current().drop(revision);
-        store.operations().compacted();
+        store.operations().compactedRevisions.increment();
         changes.dropped(revision.rowId);
         return false;
     }

@@ -99,33 +99,29 @@ final class KeyHistory {
         if (current.items[high - 1].rowId < endRow) {
             return current.items[high - 1];
         }
-        int first = low;
-        while (low < high) {
-            int middle = (low + high) >>> 1;
-            if (current.items[middle].rowId < endRow) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        return low == first ? null : current.items[low - 1];
+        int next = search(current.items, low, high, endRow);
+        return next == low ? null : current.items[next - 1];
     }
 
     /** The next revision of this key, or null if this is the newest. Apply thread. */
     @Nullable
     Revision after(Revision revision) {
         Slots current = slots;
-        int low = current.start;
-        int high = current.end;
+        int next = search(current.items, current.start, current.end, revision.rowId + 1);
+        return next == current.end ? null : current.items[next];
+    }
+
+    /** Index of the first revision at or above a row; {@code high} if there is none. */
+    private static int search(Revision[] items, int low, int high, long rowId) {
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (current.items[middle].rowId <= revision.rowId) {
+            if (items[middle].rowId < rowId) {
                 low = middle + 1;
             } else {
                 high = middle;
             }
         }
-        return low == current.end ? null : current.items[low];
+        return low;
     }
 
     /** The current revisions. */

@@ -28,9 +28,14 @@ public final class KeyInterval {
         return new KeyInterval(from, open ? null : rangeEnd.toByteArray(), false);
     }
 
-    /** This range with another end; null for none. */
-    public KeyInterval until(byte @Nullable [] end) {
-        return new KeyInterval(from, end, false);
+    /** This range, extended to the end of another one if that is later. */
+    KeyInterval extendedBy(KeyInterval other) {
+        return compareEnds(other.to, to) > 0 ? new KeyInterval(from, other.to, false) : this;
+    }
+
+    /** Compares the ends of ranges. An open end (null) is greater than any other. */
+    public static int compareEnds(byte @Nullable [] a, byte @Nullable [] b) {
+        return a == null || b == null ? Boolean.compare(a == null, b == null) : Arrays.compareUnsigned(a, b);
     }
 
     /** Start of the range, inclusive. */

@@ -22,33 +22,21 @@ final class KvContent {
     final ReadPins pins = new ReadPins();
     private final AtomicLong indexBytes = new AtomicLong();
     private final AtomicLong liveKeys = new AtomicLong();
-    private volatile long revision = 1;
-    private volatile long compactRevision;
-    private volatile long compactFinished;
-    private volatile long sweepRevision;
+
+    /** Newest published revision. */
+    volatile long revision = 1;
+
+    /** Reads below this revision are rejected. */
+    volatile long compactRevision;
+
+    /** Revision up to which superseded revisions are deleted. */
+    volatile long compactFinished;
+
+    /** Compact revision of the last sweep that began. Revisions that it supersedes may be deleted. */
+    volatile long sweepRevision;
 
     KvContent(ValueLoader cold, long valueCacheBytes) {
         values = new ValueCache(cold, valueCacheBytes);
-    }
-
-    /** Newest published revision. */
-    long revision() {
-        return revision;
-    }
-
-    /** Reads below this revision are rejected. */
-    long compactRevision() {
-        return compactRevision;
-    }
-
-    /** Revision up to which superseded revisions are deleted. */
-    long compactFinished() {
-        return compactFinished;
-    }
-
-    /** Compact revision of the last sweep that began. Revisions that it supersedes may be deleted. */
-    long sweepRevision() {
-        return sweepRevision;
     }
 
     /** Estimated heap use of keys and revisions, without values. */
@@ -91,26 +79,6 @@ final class KvContent {
                 .times(sign);
         indexBytes.addAndGet(change.indexBytes());
         usage.add(owner.key, change);
-    }
-
-    /** Apply thread. */
-    void setRevision(long newest) {
-        revision = newest;
-    }
-
-    /** Apply thread. */
-    void setCompactRevision(long scheduled) {
-        compactRevision = scheduled;
-    }
-
-    /** Apply thread. */
-    void setSweepRevision(long target) {
-        sweepRevision = target;
-    }
-
-    /** Apply thread. */
-    void setCompactFinished(long finished) {
-        compactFinished = finished;
     }
 
     /**

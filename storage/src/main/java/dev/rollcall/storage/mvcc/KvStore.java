@@ -45,17 +45,17 @@ public final class KvStore {
 
     /** Newest published revision; 1 in an empty store. */
     public long revision() {
-        return current.revision();
+        return current.revision;
     }
 
     /** Compact revision: reads below it are rejected. 0 if the store was never compacted. */
     public long compactRevision() {
-        return current.compactRevision();
+        return current.compactRevision;
     }
 
     /** Revision up to which superseded revisions are deleted from memory. The next flush deletes them from the file. */
     public long compactFinished() {
-        return current.compactFinished();
+        return current.compactFinished;
     }
 
     public OperationCounts operations() {
@@ -93,11 +93,8 @@ public final class KvStore {
      * @throws dev.rollcall.storage.api.EtcdException if the requested revision is compacted or in the future
      */
     public RangeResult range(RangeRequest request, ResponseSizeCheck sizeCheck) {
-        operations.range();
-        return requirePresent(readPinned(request.getRevision(), (content, pinned, newest) -> {
-            RangeResponse.Builder body = new RangeQuery(content, request, null, sizeCheck).build(pinned);
-            return body == null ? null : new RangeResult(newest, body);
-        }));
+        operations.ranges.increment();
+        return requirePresent(read(request, content -> new RangeQuery(content, request, null, sizeCheck)));
     }
 
     /**
@@ -105,13 +102,9 @@ public final class KvStore {
      * MiB or a disk read, it must be built on a worker thread.
      */
     public @Nullable RangeResult rangeIfLight(RangeRequest request) {
-        RangeResult light = readPinned(request.getRevision(), (content, pinned, newest) -> {
-            RangeResponse.Builder body =
-                    new RangeQuery(content, request, new LightReadLimit(), ResponseSizeCheck.UNBOUNDED).build(pinned);
-            return body == null ? null : new RangeResult(newest, body);
-        });
+        RangeResult light = read(request, content -> lightQuery(content, request));
         if (light != null) {
-            operations.range();
+            operations.ranges.increment();
         }
         return light;
     }
@@ -121,20 +114,21 @@ public final class KvStore {
      * is undefined. May block on disk reads.
      */
     public RangeResult rangePage(RangeRequest request, ResponseSizeCheck sizeCheck) {
-        return requirePresent(rangePage(request, false, sizeCheck));
+        return requirePresent(read(request, content -> new RangeQuery(content, request, null, sizeCheck).page()));
     }
 
     /** As {@link #rangePage}, but returns null instead of blocking; see {@link #rangeIfLight}. */
     public @Nullable RangeResult rangePageIfLight(RangeRequest request) {
-        return rangePage(request, true, ResponseSizeCheck.UNBOUNDED);
+        return read(request, content -> lightQuery(content, request).page());
     }
 
-    private @Nullable RangeResult rangePage(RangeRequest request, boolean light, ResponseSizeCheck sizeCheck) {
+    private static RangeQuery lightQuery(KvContent content, RangeRequest request) {
+        return new RangeQuery(content, request, new LightReadLimit(), ResponseSizeCheck.UNBOUNDED);
+    }
+
+    private @Nullable RangeResult read(RangeRequest request, Function<KvContent, RangeQuery> query) {
         return readPinned(request.getRevision(), (content, pinned, newest) -> {
-            RangeResponse.Builder body = new RangeQuery(
-                            content, request, light ? new LightReadLimit() : null, sizeCheck)
-                    .page()
-                    .build(pinned);
+            RangeResponse.Builder body = query.apply(content).build(pinned);
             return body == null ? null : new RangeResult(newest, body);
         });
     }
@@ -171,7 +165,7 @@ public final class KvStore {
      * @throws dev.rollcall.storage.api.EtcdException if the requested revision is compacted or in the future
      */
     public DeferredResponse defer(RangeRequest request) {
-        operations.range();
+        operations.ranges.increment();
         return requirePresent(readPinned(
                 request.getRevision(),
                 (content, pinned, newest) -> new DeferredResponse(
@@ -216,9 +210,7 @@ public final class KvStore {
 
     private ReadTxnResult countOperations(ReadTxnResult response) {
         int ranges = response.body().getResponsesCount();
-        for (int i = 0; i < ranges; i++) {
-            operations.range();
-        }
+        operations.ranges.add(ranges);
         operations.request(ranges);
         return response;
     }
@@ -275,13 +267,13 @@ public final class KvStore {
             }
             long compacted = compaction == null ? compactRevision : compaction.previous();
             HashResult hash = withContent(content -> {
-                long newest = content.revision();
+                long newest = content.revision;
                 if (compaction == null) {
                     content.checkReadable(requested, newest);
                 }
                 long upTo = requested > 0 ? requested : newest;
                 Integer sum = ContentHash.of(content, compacted, upTo);
-                boolean swept = content.sweepRevision() > compacted;
+                boolean swept = content.sweepRevision > compacted;
                 return swept ? null : new HashResult(requirePresent(sum), compacted, upTo, newest);
             });
             if (hash != null) {
@@ -292,17 +284,17 @@ public final class KvStore {
 
     /** Moves the compact revision. Apply thread. */
     void compact(long revision) {
-        compactions.add(revision, current.compactRevision());
-        current.setCompactRevision(revision);
+        compactions.add(revision, current.compactRevision);
+        current.compactRevision = revision;
     }
 
     /** The compact revision of the next sweep. Apply thread. */
     long nextSweep() {
         Map.Entry<Long, CompactionHashes.Compaction> next = compactions.firstWithoutHash();
         if (next == null) {
-            return current.compactRevision();
+            return current.compactRevision;
         }
-        return next.getValue().previous() > current.compactFinished()
+        return next.getValue().previous() > current.compactFinished
                 ? next.getValue().previous()
                 : next.getKey();
     }
@@ -313,10 +305,10 @@ public final class KvStore {
      */
     void beginSweep(long target) {
         CompactionHashes.Compaction compaction = compactions.get(target);
-        if (compaction != null && compaction.hash() == null && compaction.previous() <= current.compactFinished()) {
+        if (compaction != null && compaction.hash() == null && compaction.previous() <= current.compactFinished) {
             compactions.setHash(target, current.log.checksum(RevisionLog.firstRow(target + 1)));
         }
-        current.setSweepRevision(target);
+        current.sweepRevision = target;
     }
 
     /** The response at this revision, which need not be published yet; null if it was compacted meanwhile. */
@@ -346,7 +338,7 @@ public final class KvStore {
 
     /** Replaces the content for all reads that begin from now on. Apply thread. */
     void adopt(KvContent next) {
-        feed.resetAbove(next.revision());
+        feed.resetAbove(next.revision);
         compactions.dropPending();
         current = next;
     }
@@ -359,11 +351,11 @@ public final class KvStore {
     private <T> @Nullable T readPinned(long requested, Read<T> read) {
         return withContent(content -> {
             while (true) {
-                long newest = content.revision();
+                long newest = content.revision;
                 content.checkReadable(requested, newest);
                 long pinned = requested > 0 ? requested : newest;
                 T response = read.at(content, pinned, newest);
-                if (content.compactRevision() <= pinned) {
+                if (content.compactRevision <= pinned) {
                     return response;
                 }
             }

@@ -59,12 +59,12 @@ public final class KvWriter {
             }
         }
         finished = meta.revision();
-        store.current().setCompactRevision(meta.compactScheduled());
-        store.current().setSweepRevision(meta.compactScheduled());
-        store.current().setCompactFinished(meta.compactFinished());
+        store.current().compactRevision = meta.compactScheduled();
+        store.current().sweepRevision = meta.compactScheduled();
+        store.current().compactFinished = meta.compactFinished();
         store.current().values.flushed(meta.revision());
         store.feed().resetAbove(meta.revision());
-        store.current().setRevision(meta.revision());
+        store.current().revision = meta.revision();
     }
 
     /** Replaces the content with that of another store, which must not be used afterwards. */
@@ -108,7 +108,7 @@ public final class KvWriter {
      * @param sizeCheck receives the size of the response while it is built
      */
     public RangeResponse.Builder range(RangeRequest request, ResponseSizeCheck sizeCheck) {
-        store.operations().range();
+        store.operations().ranges.increment();
         RangeResponse.Builder response = KvStore.rangeAt(store.current(), request, revision(), null, sizeCheck);
         if (response == null) {
             throw store.current().values.missing("a row that was not compacted");
@@ -208,7 +208,7 @@ public final class KvWriter {
         if (!unpublished.isEmpty()) {
             unpublished.forEach(store.feed()::add);
             unpublished.clear();
-            store.current().setRevision(finished);
+            store.current().revision = finished;
         }
     }
 

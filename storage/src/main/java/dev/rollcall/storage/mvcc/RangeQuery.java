@@ -227,12 +227,10 @@ final class RangeQuery {
             byte[] value =
                     keysOnly ? null : light != null ? store.values.getIfPresent(revision) : store.values.get(revision);
             if (value == null && !keysOnly) {
-                heavy = light != null;
                 return null;
             }
             long size = revision.owner.key.length + (value == null ? 0L : value.length);
             if (light != null && !light.tryAddBytes(size)) {
-                heavy = true;
                 return null;
             }
             sizeCheck.add(size);

@@ -80,15 +80,15 @@ public final class RevisionFeed {
 
     private List<RevisionEvents> history(KvContent content, long fromRevision, long toRevision, int maxRevisions) {
         long from = Math.max(fromRevision, 2);
-        if (fromRevision < content.compactRevision()) {
+        if (fromRevision < content.compactRevision) {
             throw EtcdError.COMPACTED.exception();
         }
-        long last = Math.min(Math.min(toRevision, content.revision()), from + maxRevisions - 1);
+        long last = Math.min(Math.min(toRevision, content.revision), from + maxRevisions - 1);
         List<RevisionEvents> found = new ArrayList<>();
         if (from <= last) {
             List<Revision> rows = content.log.between(RevisionLog.firstRow(from), RevisionLog.firstRow(last + 1));
             boolean complete = read(content, rows, found);
-            if (fromRevision < content.compactRevision()) {
+            if (fromRevision < content.compactRevision) {
                 throw EtcdError.COMPACTED.exception();
             }
             if (!complete || found.isEmpty()) {
@@ -126,7 +126,7 @@ public final class RevisionFeed {
         return store.withContent(content -> {
             Revision before = revisionBefore(content, key, modRevision);
             byte[] value = before == null ? null : content.values.get(before);
-            if (before == null || content.compactRevision() >= modRevision) {
+            if (before == null || content.compactRevision >= modRevision) {
                 return null;
             }
             if (value == null) {
@@ -144,7 +144,7 @@ public final class RevisionFeed {
     }
 
     private static @Nullable Revision revisionBefore(KvContent content, byte[] key, long modRevision) {
-        if (content.compactRevision() >= modRevision) {
+        if (content.compactRevision >= modRevision) {
             return null;
         }
         KeyHistory history = content.index.get(key);

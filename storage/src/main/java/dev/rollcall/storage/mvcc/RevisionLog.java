@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,12 +40,6 @@ final class RevisionLog {
         Chunk trimmed() {
             return new Chunk(Arrays.copyOf(items, count), Arrays.copyOf(checksums, count), count);
         }
-    }
-
-    /** Selects the revisions that a sweep keeps. Called for each revision in order. */
-    interface RowFilter {
-        /** Returns false to drop the revision. The filter must then remove it from all other structures. */
-        boolean keep(Revision revision);
     }
 
     private final ConcurrentSkipListMap<Long, Chunk> chunks = new ConcurrentSkipListMap<>();
@@ -100,9 +95,10 @@ final class RevisionLog {
     /**
      * Sweeps the first chunk that starts at or after {@code fromRow}, up to {@code toRow}.
      *
+     * @param keep is called for each revision in order, and removes those that it drops from all other structures
      * @return where the next sweep continues, or {@code toRow} if nothing is left
      */
-    long sweep(long fromRow, long toRow, RowFilter filter) {
+    long sweep(long fromRow, long toRow, Predicate<Revision> keep) {
         Map.Entry<Long, Chunk> entry = chunks.ceilingEntry(fromRow);
         if (entry == null || entry.getKey() >= toRow) {
             return toRow;
@@ -112,7 +108,7 @@ final class RevisionLog {
         Chunk kept = new Chunk(new Revision[CHUNK], new int[CHUNK], 0);
         for (int i = 0; i < count; i++) {
             Revision revision = chunk.items[i];
-            if (revision.rowId >= toRow || filter.keep(revision)) {
+            if (revision.rowId >= toRow || keep.test(revision)) {
                 kept.append(revision, chunk.checksums[i]);
             }
         }

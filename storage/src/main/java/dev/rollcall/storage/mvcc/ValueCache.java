@@ -128,17 +128,9 @@ final class ValueCache {
                 return;
             }
             byte[] value = oldest.value();
-            int size = (value == null ? 0 : value.length) + OVERHEAD_BYTES;
-            probationBytes.addAndGet(-size);
+            probationBytes.addAndGet(-((value == null ? 0 : value.length) + OVERHEAD_BYTES));
             // The state writer calls this too, so the polled revision may not be the one that was peeked.
-            boolean keep = oldest.main() > flushedRevision || (oldest.referenced() && !oldest.superseded());
-            if (keep || value == null) {
-                oldest.setReferenced(false);
-                clock.add(oldest);
-            } else {
-                bytes.addAndGet(-size);
-                oldest.evictValue();
-            }
+            evictOrKeep(oldest, value);
         }
     }
 
@@ -148,15 +140,18 @@ final class ValueCache {
             if (oldest == null) {
                 return;
             }
-            byte[] value = oldest.value();
-            boolean keep = oldest.main() > flushedRevision || (oldest.referenced() && !oldest.superseded());
-            if (keep || value == null) {
-                oldest.setReferenced(false);
-                clock.add(oldest);
-            } else {
-                bytes.addAndGet(-(value.length + OVERHEAD_BYTES));
-                oldest.evictValue();
-            }
+            evictOrKeep(oldest, oldest.value());
+        }
+    }
+
+    private void evictOrKeep(Revision oldest, byte @Nullable [] value) {
+        boolean keep = oldest.main() > flushedRevision || (oldest.referenced() && !oldest.superseded());
+        if (keep || value == null) {
+            oldest.setReferenced(false);
+            clock.add(oldest);
+        } else {
+            bytes.addAndGet(-(value.length + OVERHEAD_BYTES));
+            oldest.evictValue();
         }
     }
 }

@@ -12,6 +12,21 @@ public final class Checksum {
     private final CRC32C crc = new CRC32C();
     private final ByteBuffer numbers = ByteBuffer.allocate(128);
 
+    /** The checksum of a row whose columns are integers, texts and byte arrays. */
+    public static long of(Object... columns) {
+        Checksum checksum = new Checksum();
+        for (Object column : columns) {
+            if (column instanceof Number number) {
+                checksum.add(number.longValue());
+            } else if (column instanceof String text) {
+                checksum.add(text.getBytes(StandardCharsets.UTF_8));
+            } else {
+                checksum.add((byte[]) column);
+            }
+        }
+        return checksum.value();
+    }
+
     public Checksum start() {
         crc.reset();
         numbers.clear();
@@ -35,10 +50,6 @@ public final class Checksum {
         drain();
         crc.update(bytes, offset, length);
         return this;
-    }
-
-    public Checksum add(String text) {
-        return add(text.getBytes(StandardCharsets.UTF_8));
     }
 
     /** From 0 to 2^32 - 1. */

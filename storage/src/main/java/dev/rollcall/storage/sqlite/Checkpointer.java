@@ -32,8 +32,7 @@ public final class Checkpointer implements AutoCloseable {
 
     private Checkpointer(List<Target> targets, Consumer<Throwable> failed) {
         this.targets = new CopyOnWriteArrayList<>(targets);
-        thread = new Thread(() -> run(failed), "rollcall-checkpoint");
-        thread.setDaemon(true);
+        thread = Threads.daemon("rollcall-checkpoint", () -> run(failed));
     }
 
     /**
@@ -98,12 +97,9 @@ public final class Checkpointer implements AutoCloseable {
     private void closeUnused() {
         connections.entrySet().removeIf(connection -> {
             // A deleted file occupies disk space until its last connection is closed.
-            boolean unused = !targets.contains(connection.getKey())
-                    || !connection
-                            .getKey()
-                            .path()
-                            .get()
-                            .equals(connection.getValue().path());
+            Target target = connection.getKey();
+            boolean unused = !targets.contains(target)
+                    || !target.path().get().equals(connection.getValue().path());
             if (unused) {
                 connection.getValue().close();
             }

@@ -1,7 +1,6 @@
 package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.raft.core.HardState;
-import dev.rollcall.storage.row.Checksum;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +28,10 @@ record HardStateRow(
     /** Format of entries in the log rows. */
     static final int ENTRY_FORMAT = 1;
 
+    /** Names of the {@link #columns} and of their checksum. */
+    static final String COLUMNS = "term, vote, commit_index, snap_index, snap_term, snap_crc, state_file,"
+            + " directory_id, cluster_id, member_id, format, crc";
+
     static HardStateRow fresh(UUID directory) {
         return new HardStateRow(HardState.EMPTY, 0, 0, 0, "state-1.db", directory, 0, 0);
     }
@@ -39,15 +42,9 @@ record HardStateRow(
     }
 
     HardStateRow with(MemberIdentity owner) {
+        long cluster = owner.clusterId();
         return new HardStateRow(
-                state,
-                snapshotIndex,
-                snapshotTerm,
-                snapshotCrc,
-                stateFile,
-                directory,
-                owner.clusterId(),
-                owner.memberId());
+                state, snapshotIndex, snapshotTerm, snapshotCrc, stateFile, directory, cluster, owner.memberId());
     }
 
     /** A copy for a log that begins after this entry. */
@@ -66,19 +63,19 @@ record HardStateRow(
         return clusterId == 0 ? null : new MemberIdentity(clusterId, memberId);
     }
 
-    long crc(Checksum checksum) {
-        return checksum.start()
-                .add(state.term())
-                .add(state.vote())
-                .add(state.commit())
-                .add(snapshotIndex)
-                .add(snapshotTerm)
-                .add(snapshotCrc)
-                .add(stateFile)
-                .add(directory.toString())
-                .add(clusterId)
-                .add(memberId)
-                .add(ENTRY_FORMAT)
-                .value();
+    Object[] columns() {
+        return new Object[] {
+            state.term(),
+            state.vote(),
+            state.commit(),
+            snapshotIndex,
+            snapshotTerm,
+            snapshotCrc,
+            stateFile,
+            directory.toString(),
+            clusterId,
+            memberId,
+            ENTRY_FORMAT
+        };
     }
 }

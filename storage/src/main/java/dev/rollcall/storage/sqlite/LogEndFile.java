@@ -35,7 +35,6 @@ final class LogEndFile implements AutoCloseable {
     private final Path path;
     private final FileChannel channel;
     private final ByteBuffer buffer = ByteBuffer.allocateDirect(BYTES);
-    private final Checksum checksum = new Checksum();
     private long index;
     private boolean warned;
 
@@ -69,7 +68,7 @@ final class LogEndFile implements AutoCloseable {
         }
         boolean whole = !buffer.hasRemaining();
         buffer.flip();
-        if (!whole || buffer.getLong(24) != crc(buffer.getLong(0), buffer.getLong(8), buffer.getLong(16))) {
+        if (!whole || buffer.getLong(24) != Checksum.of(buffer.getLong(0), buffer.getLong(8), buffer.getLong(16))) {
             return;
         }
         index = buffer.getLong(0);
@@ -125,15 +124,11 @@ final class LogEndFile implements AutoCloseable {
                 .putLong(last)
                 .putLong(term)
                 .putLong(vote)
-                .putLong(crc(last, term, vote))
+                .putLong(Checksum.of(last, term, vote))
                 .flip();
         while (buffer.hasRemaining()) {
             channel.write(buffer, buffer.position());
         }
-    }
-
-    private long crc(long last, long term, long vote) {
-        return checksum.start().add(last).add(term).add(vote).value();
     }
 
     @Override

@@ -5,10 +5,8 @@ import dev.rollcall.raft.core.HardState;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.raft.driver.LogWrite;
 import dev.rollcall.storage.member.MemberRow;
-import dev.rollcall.storage.row.Checksum;
 import dev.rollcall.storage.row.StateMeta;
 import java.nio.file.Path;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,14 +52,14 @@ final class LogFile implements AutoCloseable {
     /** About how many bytes of entries are kept for lagging followers, unless the disk is small. */
     static final long TAIL_BYTES_MAX = 512L << 20;
 
+    private static final String INSERT_ROW = "INSERT INTO log(first, last, term, crc, data) VALUES(?, ?, ?, ?, ?)";
+    private static final String PUT_HARD = "INSERT OR REPLACE INTO hard(id, " + HardStateRow.COLUMNS
+            + ") VALUES(1, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+
     private final SqliteFile file;
     private final LogReader reader;
     private final LogMetadata metadata;
-    private final Checksum checksum = new Checksum();
     private final EntryChain chain = new EntryChain();
-    /** Prepared again after an error, because the driver closes a failed statement. */
-    private Statements statements;
-
     private final LogPrefix prefix;
     private HardStateRow hard;
     private long lastIndex;
@@ -69,38 +67,21 @@ final class LogFile implements AutoCloseable {
 
     private LogFile(SqliteFile file, long tailBytes) throws SQLException {
         this.file = file;
-        statements = Statements.of(file);
         prefix = new LogPrefix(file, tailBytes);
         reader = new LogReader(file);
         metadata = new LogMetadata(file);
         HardStateRow found = reader.hard();
         if (found == null) {
             if (reader.last() != null) {
-                throw new DamagedFileException(file.path(), "it has entries, but no hard state");
+                throw file.damaged("it has entries, but no hard state");
             }
             found = HardStateRow.fresh(UUID.randomUUID());
-            putHard(found);
+            file.putChecked(PUT_HARD, found.columns());
         }
         file.commitDurably();
         hard = found;
         setLast(hard, reader.last());
         file.commit();
-    }
-
-    private record Statements(
-            PreparedStatement insertRow,
-            PreparedStatement deleteFrom,
-            PreparedStatement deleteAll,
-            PreparedStatement updateHard) {
-        static Statements of(SqliteFile file) throws SQLException {
-            return new Statements(
-                    file.prepare("INSERT INTO log(first, last, term, crc, data) VALUES(?, ?, ?, ?, ?)"),
-                    file.prepare("DELETE FROM log WHERE first >= ?"),
-                    file.prepare("DELETE FROM log"),
-                    file.prepare("INSERT OR REPLACE INTO hard(id, term, vote, commit_index, snap_index, snap_term,"
-                            + " snap_crc, state_file, directory_id, cluster_id, member_id, format, crc)"
-                            + " VALUES(1, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"));
-        }
     }
 
     /**
@@ -150,7 +131,7 @@ final class LogFile implements AutoCloseable {
      * @param stateFileOf returns the name of the state file that contains a snapshot
      */
     void write(List<LogWrite> group, Function<SnapshotMeta, String> stateFileOf) {
-        try {
+        file.run("writing", () -> {
             HardState state = null;
             List<Entry> added = new ArrayList<>();
             for (LogWrite write : group) {
@@ -167,21 +148,17 @@ final class LogFile implements AutoCloseable {
             }
             insert(added);
             if (state != null) {
-                hard = hard.with(state);
-                putHard(hard);
+                putHard(hard.with(state));
             }
-        } catch (SQLException e) {
-            throw file.failed("writing", e);
-        }
+        });
     }
 
     /** Replaces the log with a snapshot, whose file becomes the state file. */
     private void restart(SnapshotMeta snapshot, String stateFile) throws SQLException {
-        statements.deleteAll().executeUpdate();
+        file.update("DELETE FROM log");
         prefix.rowsChangedFrom(0);
-        hard = hard.startingAfter(snapshot.index(), snapshot.term(), 0).with(stateFile);
+        putHard(hard.startingAfter(snapshot.index(), snapshot.term(), 0).with(stateFile));
         setLast(hard, null);
-        putHard(hard);
     }
 
     /**
@@ -191,16 +168,13 @@ final class LogFile implements AutoCloseable {
      * @return whether entries were deleted
      */
     boolean truncatePrefix(long through) {
-        try {
+        return file.call("truncating", () -> {
             LogPrefix.Start start = through > hard.snapshotIndex() ? prefix.truncate(through) : null;
             if (start != null) {
-                hard = hard.startingAfter(start.index(), start.term(), start.crc());
-                putHard(hard);
+                putHard(hard.startingAfter(start.index(), start.term(), start.crc()));
             }
             return start != null;
-        } catch (SQLException e) {
-            throw file.failed("truncating", e);
-        }
+        });
     }
 
     /** Index after which there are about as many bytes of entries as are kept for followers; 0 if there are fewer. */
@@ -210,42 +184,27 @@ final class LogFile implements AutoCloseable {
 
     /** Changes the state file in a transaction of its own. */
     void switchState(String stateFile) {
-        change(() -> {
-            hard = hard.with(stateFile);
-            putHard(hard);
-        });
+        change(() -> putHard(hard.with(stateFile)));
     }
 
     /** Commits the transaction with one fsync. */
     void commit() {
-        try {
-            file.commitDurably();
-        } catch (SQLException e) {
-            throw file.failed("committing", e);
-        }
+        file.run("committing", file::commitDurably);
     }
 
     /** Rolls back a transaction that failed because the disk is full, and restores the state in memory. */
     void rollback() {
-        try {
+        file.run("rolling back", () -> {
             file.rollback();
-            statements = Statements.of(file);
-            prefix.prepareStatements();
             HardStateRow durable = reader.hard();
             if (durable == null) {
-                throw new DamagedFileException(file.path(), "its hard state is missing");
+                throw file.damaged("its hard state is missing");
             }
             hard = durable;
             setLast(hard, reader.last());
             prefix.rowsChangedFrom(lastIndex + 1);
             file.commit();
-        } catch (SQLException e) {
-            throw file.failed("rolling back", e);
-        }
-    }
-
-    void bind(MemberIdentity owner) {
-        change(() -> setIdentity(owner));
+        });
     }
 
     /**
@@ -256,7 +215,7 @@ final class LogFile implements AutoCloseable {
      */
     void initialize(MemberIdentity owner, List<MemberRow> initialMembers, Map<Long, UUID> directories) {
         change(() -> {
-            setIdentity(owner);
+            putHard(hard.with(owner));
             metadata.initialMembers(initialMembers);
             for (Map.Entry<Long, UUID> peer : directories.entrySet()) {
                 metadata.bindPeer(peer.getKey(), peer.getValue());
@@ -269,15 +228,10 @@ final class LogFile implements AutoCloseable {
         change(() -> {
             hard = hard.with(new HardState(state.term(), 0, state.applied()))
                     .startingAfter(state.applied(), state.term(), 0);
-            setIdentity(owner);
+            putHard(hard.with(owner));
             setLast(hard, null);
             metadata.initialMembers(initialMembers);
         });
-    }
-
-    private void setIdentity(MemberIdentity owner) throws SQLException {
-        hard = hard.with(owner);
-        putHard(hard);
     }
 
     void bindPeer(long member, UUID directory) {
@@ -301,33 +255,19 @@ final class LogFile implements AutoCloseable {
         return read(metadata::initialMembers);
     }
 
-    @FunctionalInterface
-    private interface Change {
-        void run() throws SQLException;
-    }
-
-    @FunctionalInterface
-    private interface Read<T> {
-        T run() throws SQLException;
-    }
-
-    private void change(Change change) {
-        try {
+    private void change(SqliteFile.Action change) {
+        file.run("writing", () -> {
             change.run();
             file.commitDurably();
-        } catch (SQLException e) {
-            throw file.failed("writing", e);
-        }
+        });
     }
 
-    private <T> T read(Read<T> read) {
-        try {
+    private <T> T read(SqliteFile.Query<T> read) {
+        return file.call("reading", () -> {
             T found = read.run();
             file.commit();
             return found;
-        } catch (SQLException e) {
-            throw file.failed("reading", e);
-        }
+        });
     }
 
     void releaseMemory() {
@@ -335,11 +275,7 @@ final class LogFile implements AutoCloseable {
     }
 
     SqliteFile.WalFrames checkpoint() {
-        try {
-            return file.checkpoint();
-        } catch (SQLException e) {
-            throw file.failed("checkpointing", e);
-        }
+        return file.call("checkpointing", file::checkpoint);
     }
 
     /** Appends entries to {@code added}. Removes the entries that they replace, there and in the file. */
@@ -393,12 +329,7 @@ final class LogFile implements AutoCloseable {
         Entry first = entries.get(0);
         Entry last = entries.get(entries.size() - 1);
         byte[] data = chain.encode(entries);
-        statements.insertRow().setLong(1, first.index());
-        statements.insertRow().setLong(2, last.index());
-        statements.insertRow().setLong(3, first.term());
-        statements.insertRow().setLong(4, chain.crc());
-        statements.insertRow().setBytes(5, data);
-        statements.insertRow().executeUpdate();
+        file.update(INSERT_ROW, first.index(), last.index(), first.term(), chain.crc(), data);
         lastIndex = last.index();
         lastTerm = last.term();
         prefix.appended(lastIndex, data.length);
@@ -412,8 +343,8 @@ final class LogFile implements AutoCloseable {
             kept.addAll(reader.entries(straddling, reader.crcBefore(straddling.first(), hard)));
             kept.removeIf(entry -> entry.index() >= first);
         }
-        statements.deleteFrom().setLong(1, kept.isEmpty() ? first : kept.get(0).index());
-        statements.deleteFrom().executeUpdate();
+        long from = kept.isEmpty() ? first : kept.get(0).index();
+        file.update("DELETE FROM log WHERE first >= ?", from);
         prefix.rowsChangedFrom(first);
         setLast(hard, reader.last());
         if (!kept.isEmpty()) {
@@ -428,19 +359,8 @@ final class LogFile implements AutoCloseable {
     }
 
     private void putHard(HardStateRow row) throws SQLException {
-        statements.updateHard().setLong(1, row.state().term());
-        statements.updateHard().setLong(2, row.state().vote());
-        statements.updateHard().setLong(3, row.state().commit());
-        statements.updateHard().setLong(4, row.snapshotIndex());
-        statements.updateHard().setLong(5, row.snapshotTerm());
-        statements.updateHard().setLong(6, row.snapshotCrc());
-        statements.updateHard().setString(7, row.stateFile());
-        statements.updateHard().setString(8, row.directory().toString());
-        statements.updateHard().setLong(9, row.clusterId());
-        statements.updateHard().setLong(10, row.memberId());
-        statements.updateHard().setInt(11, HardStateRow.ENTRY_FORMAT);
-        statements.updateHard().setLong(12, row.crc(checksum));
-        statements.updateHard().executeUpdate();
+        hard = row;
+        file.putChecked(PUT_HARD, row.columns());
     }
 
     @Override

@@ -2,11 +2,8 @@ package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
-import dev.rollcall.storage.row.Checksum;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -18,7 +15,6 @@ import java.util.UUID;
  */
 final class LogMetadata {
     private final SqliteFile file;
-    private final Checksum checksum = new Checksum();
 
     LogMetadata(SqliteFile file) throws SQLException {
         this.file = file;
@@ -31,18 +27,12 @@ final class LogMetadata {
     }
 
     void bindPeer(long member, UUID directory) throws SQLException {
-        try (PreparedStatement insert =
-                file.prepare("INSERT OR REPLACE INTO peer(member, directory_id) VALUES(?, ?)")) {
-            insert.setLong(1, member);
-            insert.setString(2, directory.toString());
-            insert.executeUpdate();
-        }
+        file.update("INSERT OR REPLACE INTO peer(member, directory_id) VALUES(?, ?)", member, directory.toString());
     }
 
     Map<Long, UUID> peers() throws SQLException {
         Map<Long, UUID> peers = new TreeMap<>();
-        try (PreparedStatement select = file.prepare("SELECT member, directory_id FROM peer");
-                ResultSet row = select.executeQuery()) {
+        try (ResultSet row = file.query("SELECT member, directory_id FROM peer")) {
             while (row.next()) {
                 peers.put(row.getLong(1), UUID.fromString(row.getString(2)));
             }
@@ -54,32 +44,20 @@ final class LogMetadata {
 
     void initialMembers(List<MemberRow> members) throws SQLException {
         file.execute("DELETE FROM first_member");
-        try (PreparedStatement insert = file.prepare("INSERT INTO first_member(id, peer_urls, crc) VALUES(?, ?, ?)")) {
-            for (MemberRow member : members) {
-                insert.setLong(1, member.id());
-                insert.setString(2, StateRows.lines(member.peerUrls()));
-                insert.setLong(3, crc(member));
-                insert.executeUpdate();
-            }
+        for (MemberRow member : members) {
+            String urls = StateRows.lines(member.peerUrls());
+            file.putChecked("INSERT INTO first_member(id, peer_urls, crc) VALUES(?, ?, ?)", member.id(), urls);
         }
     }
 
     /** The initial members; empty in a directory of format 1. */
     List<MemberRow> initialMembers() throws SQLException {
-        List<MemberRow> members = new ArrayList<>();
-        try (PreparedStatement select = file.prepare("SELECT id, peer_urls, crc FROM first_member ORDER BY id");
-                ResultSet row = select.executeQuery()) {
-            while (row.next()) {
-                MemberRow member = new MemberRow(
-                        row.getLong(1), "", MemberRole.VOTER, StateRows.urls(row.getString(2)), List.of());
-                if (crc(member) != row.getLong(3)) {
-                    throw new DamagedFileException(
-                            file.path(), "initial member " + member.id() + " has a bad checksum");
-                }
-                members.add(member);
-            }
-        }
-        return List.copyOf(members);
+        return file.all("SELECT id, peer_urls, crc FROM first_member ORDER BY id", row -> {
+            long id = row.getLong(1);
+            List<String> urls = StateRows.urls(row.getString(2));
+            file.verify(row, "initial member " + id, id, StateRows.lines(urls));
+            return new MemberRow(id, "", MemberRole.VOTER, urls, List.of());
+        });
     }
 
     void markRemoved() throws SQLException {
@@ -88,12 +66,5 @@ final class LogMetadata {
 
     boolean isRemoved() throws SQLException {
         return file.number("SELECT EXISTS(SELECT 1 FROM retired)") != 0;
-    }
-
-    private long crc(MemberRow member) {
-        return checksum.start()
-                .add(member.id())
-                .add(StateRows.lines(member.peerUrls()))
-                .value();
     }
 }

@@ -1,6 +1,5 @@
 package dev.rollcall.storage.sqlite;
 
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
@@ -19,13 +18,13 @@ final class LogPrefix {
 
     private static final long MARK_BYTES_MAX = 1 << 20;
     private static final int MARKS_MIN = 8;
-    private static final String DELETE = "DELETE FROM log WHERE first <= ?";
+    private static final String FIRST_ROWS =
+            "SELECT first, last, term, crc, length(data) FROM log ORDER BY first LIMIT " + ROWS_MAX;
 
     /** The entry before the log's first one. */
     record Start(long index, long term, long crc) {}
 
     private final SqliteFile file;
-    private final PreparedStatement select;
     private final long markBytes;
     private final int marksMax;
     /** Last indices of consecutive sections of about {@link #markBytes} bytes, oldest first. */
@@ -35,20 +34,11 @@ final class LogPrefix {
     /** Last index of the first row that {@link #truncate} has kept; 0 if unknown. Saves a query in each commit. */
     private long firstRowEnd;
 
-    private PreparedStatement delete;
-
     /** @param tailBytes about how many bytes of entries follow {@link #tailStart} */
-    LogPrefix(SqliteFile file, long tailBytes) throws SQLException {
+    LogPrefix(SqliteFile file, long tailBytes) {
         this.file = file;
-        select = file.prepare("SELECT first, last, term, crc, length(data) FROM log ORDER BY first LIMIT " + ROWS_MAX);
-        delete = file.prepare(DELETE);
         markBytes = Math.max(1, Math.min(MARK_BYTES_MAX, tailBytes / MARKS_MIN));
         marksMax = (int) Math.max(1, tailBytes / markBytes);
-    }
-
-    /** Prepares the statement again, because the driver closes a failed one. */
-    void prepareStatements() throws SQLException {
-        delete = file.prepare(DELETE);
     }
 
     /** Deletes rows that end at or before {@code through}. Returns null if there are none. */
@@ -60,7 +50,7 @@ final class LogPrefix {
         long first = 0;
         Start start = null;
         long bytes = 0;
-        try (ResultSet row = select.executeQuery()) {
+        try (ResultSet row = file.query(FIRST_ROWS)) {
             while (bytes < BYTES_MAX && row.next()) {
                 if (row.getLong(2) > through) {
                     firstRowEnd = row.getLong(2);
@@ -72,8 +62,7 @@ final class LogPrefix {
             }
         }
         if (start != null) {
-            delete.setLong(1, first);
-            delete.executeUpdate();
+            file.update("DELETE FROM log WHERE first <= ?", first);
         }
         return start;
     }

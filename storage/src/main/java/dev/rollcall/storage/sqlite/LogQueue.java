@@ -50,7 +50,7 @@ final class LogQueue {
     private long waitingBytes;
     private long nextSeq = 1;
     private boolean idle;
-    private boolean closed;
+    private volatile boolean closed;
 
     LogQueue() {
         this(IDLE_NANOS);
@@ -182,12 +182,7 @@ final class LogQueue {
     }
 
     boolean isClosed() {
-        lock.lock();
-        try {
-            return closed;
-        } finally {
-            lock.unlock();
-        }
+        return closed;
     }
 
     /** Rejects new tasks and removes those in the queue. */

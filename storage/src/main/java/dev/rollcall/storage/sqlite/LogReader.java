@@ -4,8 +4,6 @@ import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.HardState;
 import dev.rollcall.raft.core.TermRun;
 import dev.rollcall.raft.driver.RecoveredLog;
-import dev.rollcall.storage.row.Checksum;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -17,21 +15,15 @@ import org.jspecify.annotations.Nullable;
 final class LogReader {
     static final long ANY_TERM = -1;
 
+    private static final String ROWS = "SELECT first, last, term, crc, data FROM log";
+    private static final String ROWS_BETWEEN = ROWS + " WHERE first >= ? AND first <= ? ORDER BY first";
+    private static final String LAST_BEFORE = " WHERE first < ? ORDER BY first DESC LIMIT 1";
+
     private final SqliteFile file;
     private final EntryChain chain = new EntryChain();
-    private final PreparedStatement selectLast;
-    private final PreparedStatement selectBefore;
-    private final PreparedStatement selectCrcBefore;
-    private final PreparedStatement selectRange;
 
-    LogReader(SqliteFile file) throws SQLException {
+    LogReader(SqliteFile file) {
         this.file = file;
-        selectLast = file.prepare("SELECT first, last, term, crc FROM log ORDER BY first DESC LIMIT 1");
-        selectBefore = file.prepare(
-                "SELECT first, last, term, crc, data FROM log WHERE first < ? ORDER BY first DESC LIMIT 1");
-        selectCrcBefore = file.prepare("SELECT crc FROM log WHERE first < ? ORDER BY first DESC LIMIT 1");
-        selectRange = file.prepare(
-                "SELECT first, last, term, crc, data FROM log WHERE first >= ? AND first <= ? ORDER BY first");
     }
 
     /**
@@ -47,9 +39,7 @@ final class LogReader {
     /** The hard state, or null if there is none. */
     @Nullable
     HardStateRow hard() throws SQLException {
-        try (PreparedStatement select = file.prepare("SELECT term, vote, commit_index, snap_index, snap_term, snap_crc,"
-                        + " state_file, directory_id, cluster_id, member_id, format, crc FROM hard");
-                ResultSet row = select.executeQuery()) {
+        try (ResultSet row = file.query("SELECT " + HardStateRow.COLUMNS + " FROM hard")) {
             if (!row.next()) {
                 return null;
             }
@@ -66,9 +56,7 @@ final class LogReader {
                     UUID.fromString(row.getString(8)),
                     row.getLong(9),
                     row.getLong(10));
-            if (hard.crc(new Checksum()) != row.getLong(12)) {
-                throw new DamagedFileException(file.path(), "the hard state has a bad checksum");
-            }
+            file.verify(row, "the hard state", hard.columns());
             return hard;
         } catch (IllegalArgumentException e) {
             throw new DamagedFileException(file.path(), "the directory id is invalid", e);
@@ -78,28 +66,21 @@ final class LogReader {
     /** The last row without its data, or null if the log is empty. */
     @Nullable
     Row last() throws SQLException {
-        try (ResultSet row = selectLast.executeQuery()) {
-            return row.next()
-                    ? new Row(row.getLong(1), row.getLong(2), row.getLong(3), row.getLong(4), NOT_READ)
-                    : null;
-        }
+        return file.first(
+                "SELECT first, last, term, crc FROM log ORDER BY first DESC LIMIT 1",
+                row -> new Row(row.getLong(1), row.getLong(2), row.getLong(3), row.getLong(4), NOT_READ));
     }
 
     /** The last row that starts before this index, or null. */
     @Nullable
     Row rowBefore(long index) throws SQLException {
-        selectBefore.setLong(1, index);
-        try (ResultSet row = selectBefore.executeQuery()) {
-            return row.next() ? row(row) : null;
-        }
+        return file.first(ROWS + LAST_BEFORE, LogReader::row, index);
     }
 
     /** Checksum of the entry before {@code first}, the first index of a row. */
     long crcBefore(long first, HardStateRow hard) throws SQLException {
-        selectCrcBefore.setLong(1, first);
-        try (ResultSet row = selectCrcBefore.executeQuery()) {
-            return row.next() ? row.getLong(1) : hard.snapshotCrc();
-        }
+        Long crc = file.first("SELECT crc FROM log" + LAST_BEFORE, row -> row.getLong(1), first);
+        return crc == null ? hard.snapshotCrc() : crc;
     }
 
     /** Decodes the entries of a row and verifies their checksum. */
@@ -114,8 +95,7 @@ final class LogReader {
             throw new DamagedFileException(
                     file.path(), "entries " + row.first() + " to " + row.last() + ": " + e.getMessage(), e);
         }
-        throw new DamagedFileException(
-                file.path(), "entries " + row.first() + " to " + row.last() + " have a bad checksum");
+        throw file.damaged("entries " + row.first() + " to " + row.last() + " have a bad checksum");
     }
 
     /**
@@ -135,9 +115,7 @@ final class LogReader {
                 throw new IllegalStateException("entry " + first + " is not in " + file.path());
             }
             long crc = crcBefore(start.first(), hard);
-            selectRange.setLong(1, start.first());
-            selectRange.setLong(2, lastInclusive);
-            try (ResultSet rows = selectRange.executeQuery()) {
+            try (ResultSet rows = file.query(ROWS_BETWEEN, start.first(), lastInclusive)) {
                 long bytes = 0;
                 long next = start.first();
                 while (bytes < maxBytes && rows.next()) {
@@ -182,15 +160,12 @@ final class LogReader {
             long term = hard.snapshotTerm();
             List<TermRun> runs = new ArrayList<>();
             List<Entry> tail = new ArrayList<>();
-            selectRange.setLong(1, 0);
-            selectRange.setLong(2, Long.MAX_VALUE);
-            try (ResultSet rows = selectRange.executeQuery()) {
+            try (ResultSet rows = file.query(ROWS_BETWEEN, 0, Long.MAX_VALUE)) {
                 while (rows.next()) {
                     Row row = row(rows);
                     checkNext(row, index + 1);
                     if (row.term() < term) {
-                        throw new DamagedFileException(
-                                file.path(), "entry " + row.first() + " has a lower term than the one before");
+                        throw file.damaged("entry " + row.first() + " has a lower term than the one before");
                     }
                     List<Entry> entries = entries(row, crc);
                     if (row.first() <= applied && applied <= row.last() && differs(appliedTerm, row.term())) {
@@ -220,8 +195,7 @@ final class LogReader {
     private long tailStart(long settled, long tailBytes) throws SQLException {
         long from = Long.MAX_VALUE;
         long bytes = 0;
-        try (PreparedStatement select = file.prepare("SELECT first, length(data) FROM log ORDER BY first DESC");
-                ResultSet row = select.executeQuery()) {
+        try (ResultSet row = file.query("SELECT first, length(data) FROM log ORDER BY first DESC")) {
             while ((from > settled + 1 || bytes < tailBytes) && row.next()) {
                 from = row.getLong(1);
                 bytes += row.getLong(2);
@@ -232,8 +206,7 @@ final class LogReader {
 
     private void checkNext(Row row, long expected) {
         if (row.first() != expected || row.last() < row.first()) {
-            throw new DamagedFileException(
-                    file.path(), "entry " + expected + " is missing before " + row.first() + ".." + row.last());
+            throw file.damaged("entry " + expected + " is missing before " + row.first() + ".." + row.last());
         }
     }
 
@@ -242,34 +215,26 @@ final class LogReader {
     }
 
     private DamagedFileException otherHistory(HardStateRow hard, long applied, long appliedTerm, long term) {
-        return new DamagedFileException(
-                file.path(),
-                "entry " + applied + " has term " + term + " here, but term " + appliedTerm + " in "
-                        + hard.stateFile());
+        return file.damaged("entry " + applied + " has term " + term + " here, but term " + appliedTerm + " in "
+                + hard.stateFile());
     }
 
     private void checkEnd(HardStateRow hard, long applied, long index, long term) {
         if (hard.state().commit() > index) {
-            throw new DamagedFileException(
-                    file.path(),
+            throw file.damaged(
                     "it ends at entry " + index + ", but " + hard.state().commit() + " was committed");
         }
         if (applied > index) {
-            throw new DamagedFileException(
-                    file.path(),
+            throw file.damaged(
                     "it ends at entry " + index + ", but " + hard.stateFile() + " includes entry " + applied);
         }
         if (applied < hard.snapshotIndex()) {
-            throw new DamagedFileException(
-                    file.path(),
-                    "it begins after entry " + hard.snapshotIndex() + ", but " + hard.stateFile() + " ends at "
-                            + applied);
+            throw file.damaged("it begins after entry " + hard.snapshotIndex() + ", but " + hard.stateFile()
+                    + " ends at " + applied);
         }
         if (term > hard.state().term()) {
-            throw new DamagedFileException(
-                    file.path(),
-                    "its last entry has term " + term + ", but the current term is "
-                            + hard.state().term());
+            throw file.damaged("its last entry has term " + term + ", but the current term is "
+                    + hard.state().term());
         }
     }
 

@@ -138,12 +138,7 @@ public final class ProgressFile implements AutoCloseable {
     }
 
     private static long checksum(Progress progress) {
-        return new Checksum()
-                .start()
-                .add(progress.index())
-                .add(progress.term())
-                .add(progress.currentAtMs())
-                .value();
+        return Checksum.of(progress.index(), progress.term(), progress.currentAtMs());
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.net.text.Sha256;
+import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
 import dev.rollcall.storage.etcd.Progress;
 import dev.rollcall.storage.member.MemberRow;
@@ -135,8 +136,8 @@ public final class SavedSnapshot {
                 hash = StateCopy.checksum(channel);
             }
             try (StateFile file = StateFile.open(copy)) {
-                StateFileImage image = file.image();
-                return new Summary(hash, image.meta(), verifyRows(image), stateBytes);
+                StateImage image = file.image();
+                return new Summary(hash, image.meta(), verifyRows(image, file.expectedRows()), stateBytes);
             }
         } catch (DamagedFileException e) {
             throw damaged(path, e.problem());
@@ -146,13 +147,13 @@ public final class SavedSnapshot {
     }
 
     /** Returns the number of rows. */
-    private long verifyRows(StateFileImage image) throws IOException {
+    private long verifyRows(StateImage image, long expected) throws IOException {
         long[] rows = {0};
         try {
             image.forEachRow(row -> {
                 rows[0]++;
                 try {
-                    progress.report("verifying the rows", rows[0], Math.max(rows[0], image.expectedRows()));
+                    progress.report("verifying the rows", rows[0], Math.max(rows[0], expected));
                 } catch (IOException e) {
                     throw new UncheckedIOException(e.getMessage(), e);
                 }
@@ -206,8 +207,8 @@ public final class SavedSnapshot {
     /** Verifies the copy of the state and makes it that of the new cluster. */
     private StateMeta adapt(Path state, Restore settings) throws IOException {
         try (StateFile file = StateFile.open(state)) {
-            StateFileImage image = file.image();
-            verifyRows(image);
+            StateImage image = file.image();
+            verifyRows(image, file.expectedRows());
             StateMeta meta = image.meta();
             if (settings.revisionBump() > MAX_REVISION - meta.revision()) {
                 throw new IOException(path + " has revision " + meta.revision() + ": use a --bump-revision of at most "

@@ -2,6 +2,7 @@ package dev.rollcall.storage.sqlite;
 
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 
 /** Snapshot counters since the process started. Any thread. */
@@ -29,11 +30,7 @@ public final class SnapshotCounts {
     }
 
     private Count of(Step step) {
-        Count count = counts.get(step);
-        if (count == null) {
-            throw new IllegalStateException("there is no counter for " + step);
-        }
-        return count;
+        return Objects.requireNonNull(counts.get(step));
     }
 
     void bytes(Step step, long bytes) {

@@ -1,6 +1,7 @@
 package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.net.file.PrivateFiles;
+import dev.rollcall.storage.row.Checksum;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -10,6 +11,11 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,8 +31,24 @@ final class SqliteFile implements AutoCloseable {
 
     private final Path path;
     private final Connection connection;
+    private final Map<String, PreparedStatement> statements = new HashMap<>();
     /** Only for {@link #commitDurably}. SQLite has no locks on the WAL, which closing this channel would release. */
     private @Nullable FileChannel wal;
+
+    /** Statements without a result. */
+    interface Action {
+        void run() throws SQLException;
+    }
+
+    /** Statements with a result. */
+    interface Query<T> {
+        T run() throws SQLException;
+    }
+
+    /** Converts the current row of a result. */
+    interface RowReader<T> {
+        T read(ResultSet row) throws SQLException;
+    }
 
     private SqliteFile(Path path, Connection connection) {
         this.path = path;
@@ -136,8 +158,72 @@ final class SqliteFile implements AutoCloseable {
         return path;
     }
 
-    PreparedStatement prepare(String sql) throws SQLException {
-        return connection.prepareStatement(sql);
+    /** Runs a statement and returns the number of changed rows. It stays prepared, so its text must be a constant. */
+    int update(String sql, Object... parameters) throws SQLException {
+        try {
+            return bind(sql, parameters).executeUpdate();
+        } catch (SQLException e) {
+            statements.remove(sql); // the driver closes a failed statement
+            throw e;
+        }
+    }
+
+    /** Like {@link #update}, for a query. The caller closes the result. */
+    ResultSet query(String sql, Object... parameters) throws SQLException {
+        try {
+            return bind(sql, parameters).executeQuery();
+        } catch (SQLException e) {
+            statements.remove(sql);
+            throw e;
+        }
+    }
+
+    private PreparedStatement bind(String sql, Object[] parameters) throws SQLException {
+        PreparedStatement statement = statements.get(sql);
+        if (statement == null) {
+            statement = connection.prepareStatement(sql);
+            statements.put(sql, statement);
+        }
+        for (int i = 0; i < parameters.length; i++) {
+            statement.setObject(i + 1, parameters[i]);
+        }
+        return statement;
+    }
+
+    /** Writes a row whose last column is the checksum of these columns, and returns that checksum. */
+    long putChecked(String sql, Object... columns) throws SQLException {
+        long crc = Checksum.of(columns);
+        Object[] row = Arrays.copyOf(columns, columns.length + 1);
+        row[columns.length] = crc;
+        update(sql, row);
+        return crc;
+    }
+
+    /** Verifies the current row, which {@link #putChecked} has written, and returns its checksum. */
+    long verify(ResultSet row, String name, Object... columns) throws SQLException {
+        long crc = row.getLong(columns.length + 1);
+        if (Checksum.of(columns) != crc) {
+            throw damaged(name + " has a bad checksum");
+        }
+        return crc;
+    }
+
+    /** The first row of a {@link #query}; null if there is none. */
+    <T> @Nullable T first(String sql, RowReader<T> reader, Object... parameters) throws SQLException {
+        try (ResultSet row = query(sql, parameters)) {
+            return row.next() ? reader.read(row) : null;
+        }
+    }
+
+    /** All rows of a {@link #query}. */
+    <T> List<T> all(String sql, RowReader<T> reader) throws SQLException {
+        List<T> all = new ArrayList<>();
+        try (ResultSet row = query(sql)) {
+            while (row.next()) {
+                all.add(reader.read(row));
+            }
+        }
+        return List.copyOf(all);
     }
 
     /** Ends the transaction. Its changes survive a crash of the process, but maybe not of the machine. */
@@ -227,12 +313,10 @@ final class SqliteFile implements AutoCloseable {
 
     /** Empties the page cache. Outside of a transaction. */
     void releaseMemory() {
-        try {
+        run("releasing memory of", () -> {
             execute("PRAGMA shrink_memory");
             commit();
-        } catch (SQLException e) {
-            throw failed("releasing memory of", e);
-        }
+        });
     }
 
     /** Length of the WAL. Outside of a transaction. */
@@ -256,6 +340,28 @@ final class SqliteFile implements AutoCloseable {
         int left() {
             return total - copied;
         }
+    }
+
+    /** Runs statements, and converts their error with {@link #failed}. */
+    void run(String doing, Action action) {
+        try {
+            action.run();
+        } catch (SQLException e) {
+            throw failed(doing, e);
+        }
+    }
+
+    /** Like {@link #run}, with a result. */
+    <T> T call(String doing, Query<T> query) {
+        try {
+            return query.run();
+        } catch (SQLException e) {
+            throw failed(doing, e);
+        }
+    }
+
+    DamagedFileException damaged(String problem) {
+        return new DamagedFileException(path, problem);
     }
 
     /** Converts an SQLite error for this file. */

@@ -97,32 +97,9 @@ public final class SqliteLog implements LogStore, AutoCloseable {
         base = file.hard().snapshotIndex();
     }
 
-    /**
-     * Opens the log of a directory. Close it before the directory.
-     *
-     * @param expected cluster and member that the log must belong to; they are stored if the log has none. Null accepts
-     *     any
-     * @throws DataDirectoryException if it belongs to another cluster or member
-     */
-    public static SqliteLog open(DataDirectory directory, @Nullable MemberIdentity expected) {
-        LogFile file = directory.log();
-        MemberIdentity owner = file.hard().identity();
-        if (expected != null && owner == null) {
-            file.bind(expected);
-        } else if (expected != null && !expected.equals(owner)) {
-            throw new DataDirectoryException(otherOwner(directory, owner, expected));
-        }
+    /** Opens the log of a directory. Close it before the directory. */
+    public static SqliteLog open(DataDirectory directory) {
         return new SqliteLog(directory);
-    }
-
-    private static String otherOwner(DataDirectory directory, @Nullable MemberIdentity owner, MemberIdentity expected) {
-        boolean cluster = owner == null || owner.clusterId() != expected.clusterId();
-        return "data directory " + directory.path() + " belongs to "
-                + (cluster ? "cluster " : "member ")
-                + Long.toHexString(owner == null ? 0 : cluster ? owner.clusterId() : owner.memberId())
-                + ", not to "
-                + Long.toHexString(cluster ? expected.clusterId() : expected.memberId())
-                + "; use another --data-dir, or the name, peer URLs and token it was started with";
     }
 
     /**
@@ -209,10 +186,8 @@ public final class SqliteLog implements LogStore, AutoCloseable {
     /** Starts the log thread. */
     public void start(Completions completions) {
         requireNotStarted();
-        Thread started = new Thread(() -> run(completions), "rollcall-log");
-        started.setDaemon(true);
-        thread = started;
-        started.start();
+        thread = Threads.daemon("rollcall-log", () -> run(completions));
+        thread.start();
     }
 
     /**

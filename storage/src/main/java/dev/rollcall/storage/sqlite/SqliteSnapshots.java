@@ -9,6 +9,7 @@ import dev.rollcall.storage.sqlite.SnapshotCounts.Step;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -140,8 +141,7 @@ public final class SqliteSnapshots implements SnapshotStore, AutoCloseable {
         this.limits = limits;
         this.pace = new RateLimiter(bytesPerSecond);
         this.incoming = new IncomingSnapshot(directory.path());
-        this.thread = new Thread(this::run, "rollcall-snapshot");
-        this.thread.setDaemon(true);
+        this.thread = Threads.daemon("rollcall-snapshot", this::run);
     }
 
     /**
@@ -157,11 +157,7 @@ public final class SqliteSnapshots implements SnapshotStore, AutoCloseable {
     }
 
     private Completions reports() {
-        Completions to = completions;
-        if (to == null) {
-            throw new IllegalStateException("snapshots are not started");
-        }
-        return to;
+        return Objects.requireNonNull(completions, "snapshots are not started");
     }
 
     private void run() {

@@ -136,10 +136,8 @@ public final class SqliteState implements ValueLoader, AutoCloseable {
         queue.startAfter(inFile);
         this.failed = failed;
         flushedIndex = inFile.applied();
-        Thread started = new Thread(() -> run(flushed, failed), "rollcall-state");
-        started.setDaemon(true);
-        thread = started;
-        started.start();
+        thread = Threads.daemon("rollcall-state", () -> run(flushed, failed));
+        thread.start();
     }
 
     /**

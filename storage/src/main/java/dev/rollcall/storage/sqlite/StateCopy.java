@@ -2,6 +2,7 @@ package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.raft.core.SnapshotMeta;
+import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.member.MemberTable;
 import java.io.EOFException;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.zip.CRC32C;
@@ -128,7 +130,7 @@ public final class StateCopy implements AutoCloseable {
     }
 
     private static StateCopy open(Path path, CopyTask task) throws IOException {
-        StateFileImage image;
+        StateImage image;
         try (SqliteFile file = SqliteFile.openForMaintenance(path, StateFile.FORMAT)) {
             image = StateFileImage.read(file);
             // Verify every row, because VACUUM INTO copies damaged rows without an error.
@@ -203,10 +205,6 @@ public final class StateCopy implements AutoCloseable {
     }
 
     static Path parentOf(Path file) {
-        Path parent = file.toAbsolutePath().getParent();
-        if (parent == null) {
-            throw new IllegalArgumentException(file + " has no parent directory");
-        }
-        return parent;
+        return Objects.requireNonNull(file.toAbsolutePath().getParent());
     }
 }

@@ -2,6 +2,7 @@ package dev.rollcall.storage.sqlite;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.storage.apply.StateBatch;
+import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.row.AlarmRow;
 import dev.rollcall.storage.row.AuthRow;
@@ -9,9 +10,8 @@ import dev.rollcall.storage.row.KvRow;
 import dev.rollcall.storage.row.LeaseRow;
 import dev.rollcall.storage.row.StateMeta;
 import java.nio.file.Path;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -60,56 +60,14 @@ final class StateFile implements AutoCloseable {
                     RowCountChecksum.TABLE,
                     TABLE_OF_4));
 
+    private static final String INSERT_KV =
+            "INSERT INTO kv(" + StateFileImage.KV_COLUMNS + ") VALUES(?, ?, ?, ?, ?, ?, ?, ?)";
+    private static final String PUT_META =
+            "INSERT OR REPLACE INTO meta(id, " + StateFileImage.META_COLUMNS + ") VALUES(1, ?, ?, ?, ?, ?, ?)";
+
     private final SqliteFile file;
-    private final StateRows rows = new StateRows();
     private RowCountChecksum rowChecksum;
     private int written;
-    /** Prepared again after an error, because the driver closes a failed statement. */
-    private Statements statements;
-
-    /** Statements that write a row of one table, delete it and read its checksum. */
-    private record TableStatements(PreparedStatement put, PreparedStatement delete, PreparedStatement crc) {}
-
-    /** Statements of the table {@code kv}, whose rows are never replaced. */
-    private record KvStatements(PreparedStatement insert, PreparedStatement delete) {}
-
-    private record Statements(
-            KvStatements kv,
-            TableStatements lease,
-            TableStatements alarm,
-            TableStatements member,
-            TableStatements auth,
-            PreparedStatement putMeta,
-            PreparedStatement putRowChecksum) {
-        static Statements of(SqliteFile file) throws SQLException {
-            return new Statements(
-                    new KvStatements(
-                            file.prepare("INSERT INTO kv(rev, key, create_rev, ver, lease, tomb, crc, val)"
-                                    + " VALUES(?, ?, ?, ?, ?, ?, ?, ?)"),
-                            file.prepare("DELETE FROM kv WHERE rev = ?")),
-                    new TableStatements(
-                            file.prepare(
-                                    "INSERT OR REPLACE INTO lease(id, ttl_seconds, grant_index, crc) VALUES(?, ?, ?, ?)"),
-                            file.prepare("DELETE FROM lease WHERE id = ?"),
-                            file.prepare("SELECT crc FROM lease WHERE id = ?")),
-                    new TableStatements(
-                            file.prepare("INSERT OR REPLACE INTO alarm(member, type, crc) VALUES(?, ?, ?)"),
-                            file.prepare("DELETE FROM alarm WHERE member = ? AND type = ?"),
-                            file.prepare("SELECT crc FROM alarm WHERE member = ? AND type = ?")),
-                    new TableStatements(
-                            file.prepare("INSERT OR REPLACE INTO member(id, name, role, peer_urls, client_urls, crc)"
-                                    + " VALUES(?, ?, ?, ?, ?, ?)"),
-                            file.prepare("DELETE FROM member WHERE id = ?"),
-                            file.prepare("SELECT crc FROM member WHERE id = ?")),
-                    new TableStatements(
-                            file.prepare("INSERT OR REPLACE INTO auth(kind, name, data, crc) VALUES(?, ?, ?, ?)"),
-                            file.prepare("DELETE FROM auth WHERE kind = ? AND name = ?"),
-                            file.prepare("SELECT crc FROM auth WHERE kind = ? AND name = ?")),
-                    file.prepare("INSERT OR REPLACE INTO meta(id, applied, term, revision, compact_scheduled,"
-                            + " compact_finished, crc) VALUES(1, ?, ?, ?, ?, ?, ?)"),
-                    file.prepare("INSERT OR REPLACE INTO census(id, rows, sum, crc) VALUES(1, ?, ?, ?)"));
-        }
-    }
 
     private StateFile(SqliteFile file) throws SQLException {
         this.file = file;
@@ -122,10 +80,9 @@ final class StateFile implements AutoCloseable {
         if (file.number("SELECT EXISTS(SELECT 1 FROM auth)") == 0) {
             file.execute("PRAGMA user_version=" + WITHOUT_AUTH);
         }
-        statements = Statements.of(file);
         rowChecksum = older ? RowCountChecksum.count(file) : readChecksum();
         if (older) {
-            rowChecksum.write(statements.putRowChecksum());
+            rowChecksum.write(file);
         }
         file.commit();
     }
@@ -152,19 +109,15 @@ final class StateFile implements AutoCloseable {
      * @throws DamagedFileException if it belongs to another cluster
      */
     void bindCluster(long cluster) {
-        try {
+        file.run("reading", () -> {
             if (file.number("SELECT count(*) FROM cluster") == 0) {
                 file.execute("INSERT INTO cluster(id) VALUES(" + cluster + ")");
             } else if (file.number("SELECT id FROM cluster") != cluster) {
-                throw new DamagedFileException(
-                        file.path(),
-                        "it belongs to cluster " + Long.toHexString(file.number("SELECT id FROM cluster")) + ", not to "
-                                + Long.toHexString(cluster));
+                throw file.damaged("it belongs to cluster " + Long.toHexString(file.number("SELECT id FROM cluster"))
+                        + ", not to " + Long.toHexString(cluster));
             }
             file.commit();
-        } catch (SQLException e) {
-            throw file.failed("reading", e);
-        }
+        });
     }
 
     /** Assigns the state to a new cluster: replaces the members and deletes all alarms. */
@@ -174,10 +127,10 @@ final class StateFile implements AutoCloseable {
         file.execute("DELETE FROM alarm");
         file.execute("DELETE FROM member");
         for (MemberRow member : members) {
-            put(member);
+            put(StateTable.MEMBER, StateRows.columns(member));
         }
         rowChecksum = RowCountChecksum.count(file);
-        rowChecksum.write(statements.putRowChecksum());
+        rowChecksum.write(file);
         file.commit();
         file.checkpoint();
     }
@@ -186,9 +139,7 @@ final class StateFile implements AutoCloseable {
     StateMeta skipTo(long revision, StateMeta from) throws SQLException {
         StateMeta skipped = new StateMeta(from.applied(), from.term(), revision, revision, from.compactFinished());
         insert(KvRow.placeholder(revision));
-        put(skipped);
-        rowChecksum.write(statements.putRowChecksum());
-        file.commit();
+        commit(skipped);
         return skipped;
     }
 
@@ -196,8 +147,13 @@ final class StateFile implements AutoCloseable {
         return file.path();
     }
 
-    StateFileImage image() {
+    StateImage image() {
         return StateFileImage.read(file);
+    }
+
+    /** Number of rows that all tables should have. */
+    long expectedRows() {
+        return rowChecksum.rows();
     }
 
     /**
@@ -205,37 +161,26 @@ final class StateFile implements AutoCloseable {
      * if the disk was full.
      */
     void flush(List<StateBatch> batches) {
-        try {
+        file.run("writing", () -> {
             for (StateBatch batch : batches) {
                 write(batch);
             }
-            put(batches.get(batches.size() - 1).meta());
-            rowChecksum.write(statements.putRowChecksum());
-            file.commit();
-        } catch (SQLException e) {
-            throw file.failed("writing", e);
-        }
+            commit(batches.get(batches.size() - 1).meta());
+        });
     }
 
     /** Rolls back a {@link #flush} that failed because the disk is full. */
     void rollback() {
-        try {
+        file.run("rolling back", () -> {
             file.rollback();
-            statements = Statements.of(file);
             rowChecksum = readChecksum();
             file.commit();
-        } catch (SQLException e) {
-            throw file.failed("rolling back", e);
-        }
+        });
     }
 
     /** Outside of a transaction. */
     SqliteFile.WalFrames walFrames() {
-        try {
-            return file.walFrames();
-        } catch (SQLException e) {
-            throw file.failed("reading", e);
-        }
+        return file.call("reading", file::walFrames);
     }
 
     void releaseMemory() {
@@ -244,20 +189,12 @@ final class StateFile implements AutoCloseable {
 
     /** Outside of a transaction. */
     SqliteFile.WalFrames checkpoint() {
-        try {
-            return file.checkpoint();
-        } catch (SQLException e) {
-            throw file.failed("checkpointing", e);
-        }
+        return file.call("checkpointing", file::checkpoint);
     }
 
     /** Size of the file, without its WAL, and the part in use. */
     Size size() {
-        try {
-            return size(file);
-        } catch (SQLException e) {
-            throw file.failed("reading", e);
-        }
+        return file.call("reading", () -> size(file));
     }
 
     /** As above, on another connection. */
@@ -277,45 +214,38 @@ final class StateFile implements AutoCloseable {
         }
         for (long id : batch.rows().deleted()) {
             yieldPeriodically();
-            if (delete(statements.kv().delete(), id)) {
-                rowChecksum.remove(RowCountChecksum.Table.KV, id);
+            if (file.update("DELETE FROM kv WHERE rev = ?", id) == 1) {
+                rowChecksum.remove(RowCountChecksum.KV, id);
             }
         }
         for (LeaseRow row : batch.leases().written()) {
-            yieldPeriodically();
-            put(row);
+            put(StateTable.LEASE, StateRows.columns(row));
         }
         for (long id : batch.leases().deleted()) {
-            yieldPeriodically();
-            subtract(RowCountChecksum.Table.LEASE, statements.lease().crc(), id);
-            delete(statements.lease().delete(), id);
+            delete(StateTable.LEASE, id);
         }
         for (AlarmRow row : batch.alarms().raised()) {
-            yieldPeriodically();
-            put(row);
+            put(StateTable.ALARM, StateRows.columns(row));
         }
         for (AlarmRow row : batch.alarms().cleared()) {
-            yieldPeriodically();
-            subtract(row);
-            statements.alarm().delete().setLong(1, row.memberId());
-            statements.alarm().delete().setInt(2, row.type());
-            statements.alarm().delete().executeUpdate();
+            delete(StateTable.ALARM, StateRows.columns(row));
         }
         for (MemberRow row : batch.members().written()) {
-            yieldPeriodically();
-            put(row);
+            put(StateTable.MEMBER, StateRows.columns(row));
         }
         for (long id : batch.members().deleted()) {
-            yieldPeriodically();
-            subtract(RowCountChecksum.Table.MEMBER, statements.member().crc(), id);
-            delete(statements.member().delete(), id);
+            delete(StateTable.MEMBER, id);
         }
         if (!batch.auth().isEmpty()) {
             file.execute("PRAGMA user_version=" + FORMAT.version());
         }
         for (AuthRow row : batch.auth()) {
-            yieldPeriodically();
-            put(row);
+            ByteString data = row.data();
+            if (data == null) {
+                delete(StateTable.AUTH, row.kind().code(), row.name());
+            } else {
+                put(StateTable.AUTH, row.kind().code(), row.name(), data.toByteArray());
+            }
         }
     }
 
@@ -330,98 +260,42 @@ final class StateFile implements AutoCloseable {
 
     /** Adds a row to the transaction of the next {@link #flush}. */
     void insert(KvRow row) throws SQLException {
-        statements.kv().insert().setLong(1, row.rowId());
-        statements.kv().insert().setBytes(2, row.key());
-        statements.kv().insert().setLong(3, row.createRevision());
-        statements.kv().insert().setLong(4, row.version());
-        statements.kv().insert().setLong(5, row.lease());
-        statements.kv().insert().setInt(6, row.tombstone() ? 1 : 0);
-        statements.kv().insert().setLong(7, row.crc());
-        statements.kv().insert().setBytes(8, row.value());
-        statements.kv().insert().executeUpdate();
-        rowChecksum.add(RowCountChecksum.Table.KV, row.rowId());
+        file.update(
+                INSERT_KV,
+                row.rowId(),
+                row.key(),
+                row.createRevision(),
+                row.version(),
+                row.lease(),
+                row.tombstone() ? 1 : 0,
+                row.crc(),
+                row.value());
+        rowChecksum.add(RowCountChecksum.KV, row.rowId());
     }
 
-    private void put(LeaseRow row) throws SQLException {
-        subtract(RowCountChecksum.Table.LEASE, statements.lease().crc(), row.id());
-        statements.lease().put().setLong(1, row.id());
-        statements.lease().put().setLong(2, row.ttlSeconds());
-        statements.lease().put().setLong(3, row.grantIndex());
-        statements.lease().put().setLong(4, rows.crc(row));
-        statements.lease().put().executeUpdate();
-        rowChecksum.add(RowCountChecksum.Table.LEASE, rows.crc(row));
+    private void put(StateTable table, Object... columns) throws SQLException {
+        subtract(table, Arrays.copyOf(columns, table.keyColumns));
+        rowChecksum.add(table.number, file.putChecked(table.put, columns));
     }
 
-    private void put(AlarmRow row) throws SQLException {
-        subtract(row);
-        statements.alarm().put().setLong(1, row.memberId());
-        statements.alarm().put().setInt(2, row.type());
-        statements.alarm().put().setLong(3, rows.crc(row));
-        statements.alarm().put().executeUpdate();
-        rowChecksum.add(RowCountChecksum.Table.ALARM, rows.crc(row));
+    private void delete(StateTable table, Object... key) throws SQLException {
+        subtract(table, key);
+        file.update(table.delete, key);
     }
 
-    private void put(MemberRow row) throws SQLException {
-        subtract(RowCountChecksum.Table.MEMBER, statements.member().crc(), row.id());
-        statements.member().put().setLong(1, row.id());
-        statements.member().put().setString(2, row.name());
-        statements.member().put().setInt(3, row.role().code());
-        statements.member().put().setString(4, StateRows.lines(row.peerUrls()));
-        statements.member().put().setString(5, StateRows.lines(row.clientUrls()));
-        statements.member().put().setLong(6, rows.crc(row));
-        statements.member().put().executeUpdate();
-        rowChecksum.add(RowCountChecksum.Table.MEMBER, rows.crc(row));
-    }
-
-    /** Writes the row, or deletes it if it has no data. */
-    private void put(AuthRow row) throws SQLException {
-        statements.auth().crc().setString(2, row.name());
-        subtract(
-                RowCountChecksum.Table.AUTH, statements.auth().crc(), row.kind().code());
-        ByteString data = row.data();
-        if (data == null) {
-            statements.auth().delete().setString(2, row.name());
-            delete(statements.auth().delete(), row.kind().code());
-            return;
+    /** Subtracts the current row with this key, if any, from the row checksum. */
+    private void subtract(StateTable table, Object[] key) throws SQLException {
+        yieldPeriodically();
+        Long crc = file.first(table.selectCrc, row -> row.getLong(1), key);
+        if (crc != null) {
+            rowChecksum.remove(table.number, crc);
         }
-        byte[] bytes = data.toByteArray();
-        long crc = rows.crc(row.kind(), row.name(), bytes);
-        statements.auth().put().setInt(1, row.kind().code());
-        statements.auth().put().setString(2, row.name());
-        statements.auth().put().setBytes(3, bytes);
-        statements.auth().put().setLong(4, crc);
-        statements.auth().put().executeUpdate();
-        rowChecksum.add(RowCountChecksum.Table.AUTH, crc);
     }
 
-    private void put(StateMeta meta) throws SQLException {
-        statements.putMeta().setLong(1, meta.applied());
-        statements.putMeta().setLong(2, meta.term());
-        statements.putMeta().setLong(3, meta.revision());
-        statements.putMeta().setLong(4, meta.compactScheduled());
-        statements.putMeta().setLong(5, meta.compactFinished());
-        statements.putMeta().setLong(6, rows.crc(meta));
-        statements.putMeta().executeUpdate();
-    }
-
-    private static boolean delete(PreparedStatement statement, long id) throws SQLException {
-        statement.setLong(1, id);
-        return statement.executeUpdate() == 1;
-    }
-
-    private void subtract(AlarmRow row) throws SQLException {
-        statements.alarm().crc().setInt(2, row.type());
-        subtract(RowCountChecksum.Table.ALARM, statements.alarm().crc(), row.memberId());
-    }
-
-    /** Subtracts the current row with this id, if any, from the row checksum. */
-    private void subtract(RowCountChecksum.Table table, PreparedStatement crc, long id) throws SQLException {
-        crc.setLong(1, id);
-        try (ResultSet row = crc.executeQuery()) {
-            if (row.next()) {
-                rowChecksum.remove(table, row.getLong(1));
-            }
-        }
+    private void commit(StateMeta meta) throws SQLException {
+        file.putChecked(PUT_META, StateRows.columns(meta));
+        rowChecksum.write(file);
+        file.commit();
     }
 
     @Override

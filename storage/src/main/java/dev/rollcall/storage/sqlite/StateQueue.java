@@ -60,9 +60,9 @@ final class StateQueue {
     private long lastApplied;
     private Runnable onCongestion = () -> {};
     private boolean wakeUpRequested;
-    private boolean idle;
-    private boolean closed;
-    private boolean failed;
+    private volatile boolean idle;
+    private volatile boolean closed;
+    private volatile boolean failed;
 
     /** @param bytesMax most bytes in the queue; a larger batch must be alone in it */
     StateQueue(LongSupplier durableIndex, long bytesMax) {
@@ -165,12 +165,7 @@ final class StateQueue {
     }
 
     boolean closed() {
-        lock.lock();
-        try {
-            return closed;
-        } finally {
-            lock.unlock();
-        }
+        return closed;
     }
 
     private boolean full(long more) {
@@ -245,12 +240,7 @@ final class StateQueue {
 
     /** Whether there has been no batch for a while. */
     boolean isIdle() {
-        lock.lock();
-        try {
-            return idle;
-        } finally {
-            lock.unlock();
-        }
+        return idle;
     }
 
     /** Removes the batches last taken from the queue's size, because they are flushed. */
@@ -292,12 +282,7 @@ final class StateQueue {
 
     /** Rejects new batches and drops the others. */
     void fail() {
-        lock.lock();
-        try {
-            failed = true;
-        } finally {
-            lock.unlock();
-        }
+        failed = true;
         close();
     }
 }

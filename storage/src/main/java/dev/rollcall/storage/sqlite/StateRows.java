@@ -2,8 +2,6 @@ package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.row.AlarmRow;
-import dev.rollcall.storage.row.AuthRow;
-import dev.rollcall.storage.row.Checksum;
 import dev.rollcall.storage.row.LeaseRow;
 import dev.rollcall.storage.row.StateMeta;
 import java.util.ArrayList;
@@ -11,46 +9,26 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Checksums of state file rows over all columns, and the text format of URL lists. SQLite itself detects hardly any
- * flipped bit in a value, and none in a row id. Not thread-safe.
+ * The columns of state file rows, and the text format of URL lists. A checksum covers all columns, because SQLite itself
+ * detects hardly any flipped bit in a value, and none in a row id.
  */
 final class StateRows {
-    private final Checksum checksum = new Checksum();
+    private StateRows() {}
 
-    long crc(LeaseRow row) {
-        return checksum.start()
-                .add(row.id())
-                .add(row.ttlSeconds())
-                .add(row.grantIndex())
-                .value();
+    static Object[] columns(LeaseRow row) {
+        return new Object[] {row.id(), row.ttlSeconds(), row.grantIndex()};
     }
 
-    long crc(AlarmRow row) {
-        return checksum.start().add(row.memberId()).add(row.type()).value();
+    static Object[] columns(AlarmRow row) {
+        return new Object[] {row.memberId(), row.type()};
     }
 
-    long crc(MemberRow row) {
-        return checksum.start()
-                .add(row.id())
-                .add(row.name())
-                .add(row.role().code())
-                .add(lines(row.peerUrls()))
-                .add(lines(row.clientUrls()))
-                .value();
+    static Object[] columns(MemberRow row) {
+        return new Object[] {row.id(), row.name(), row.role().code(), lines(row.peerUrls()), lines(row.clientUrls())};
     }
 
-    long crc(AuthRow.Kind kind, String name, byte[] data) {
-        return checksum.start().add(kind.code()).add(name).add(data).value();
-    }
-
-    long crc(StateMeta meta) {
-        return checksum.start()
-                .add(meta.applied())
-                .add(meta.term())
-                .add(meta.revision())
-                .add(meta.compactScheduled())
-                .add(meta.compactFinished())
-                .value();
+    static Object[] columns(StateMeta row) {
+        return new Object[] {row.applied(), row.term(), row.revision(), row.compactScheduled(), row.compactFinished()};
     }
 
     /** One URL in each line, with a line feed after each. */

@@ -2,9 +2,15 @@ package dev.rollcall.storage.sqlite;
 
 import org.jspecify.annotations.Nullable;
 
-/** Waits for threads. */
+/** Creates threads and waits for them. */
 final class Threads {
     private Threads() {}
+
+    static Thread daemon(String name, Runnable task) {
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        return thread;
+    }
 
     /** Waits until a thread has ended, even if interrupted meanwhile. */
     static void join(@Nullable Thread thread) {

@@ -1,10 +1,7 @@
 package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.storage.mvcc.StateReplacedException;
-import dev.rollcall.storage.row.KvRow;
 import java.nio.file.Path;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Pool of connections that read values by row id. */
 final class ValueReaders implements AutoCloseable {
     private static final int READERS = 4;
+    private static final String SELECT = "SELECT " + StateFileImage.KV_COLUMNS + " FROM kv WHERE rev = ?";
 
     private final Path path;
     private final BlockingQueue<Reader> free = new ArrayBlockingQueue<>(READERS);
@@ -69,22 +67,12 @@ final class ValueReaders implements AutoCloseable {
     /** A connection, opened on first use. */
     private final class Reader {
         private @Nullable SqliteFile file;
-        private @Nullable PreparedStatement select;
 
         byte @Nullable [] value(long rowId) {
+            SqliteFile open = file == null ? SqliteFile.openForReading(path, StateFile.FORMAT) : file;
+            file = open;
             try {
-                PreparedStatement statement = statement();
-                statement.setLong(1, rowId);
-                try (ResultSet found = statement.executeQuery()) {
-                    if (!found.next()) {
-                        return null;
-                    }
-                    KvRow row = StateFileImage.kvRow(found);
-                    if (!row.isIntact()) {
-                        throw new DamagedFileException(path, "row " + rowId + " has a bad checksum");
-                    }
-                    return row.value();
-                }
+                return open.first(SELECT, row -> StateFileImage.kvRow(open, row).value(), rowId);
             } catch (SQLException e) {
                 // The driver closes a statement after an error.
                 close();
@@ -92,28 +80,11 @@ final class ValueReaders implements AutoCloseable {
             }
         }
 
-        private PreparedStatement statement() throws SQLException {
-            SqliteFile open = file;
-            if (open == null) {
-                open = SqliteFile.openForReading(path, StateFile.FORMAT);
-                file = open;
-                select = null;
-            }
-            PreparedStatement statement = select;
-            if (statement == null) {
-                statement =
-                        open.prepare("SELECT rev, key, create_rev, ver, lease, tomb, crc, val FROM kv WHERE rev = ?");
-                select = statement;
-            }
-            return statement;
-        }
-
         void close() {
             if (file != null) {
                 file.close();
             }
             file = null;
-            select = null;
         }
     }
 }

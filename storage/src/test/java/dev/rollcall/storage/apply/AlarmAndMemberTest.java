@@ -136,7 +136,8 @@ class AlarmAndMemberTest {
 
     @Test
     void entriesWithoutCommandOnlyAdvanceIndex() {
-        ReplicatedState state = ReplicatedState.recover(new MemoryStateFile(), row -> null, StateLimits.DEFAULTS);
+        ReplicatedState state =
+                ReplicatedState.recover(new MemoryStateFile().image(), row -> null, StateLimits.DEFAULTS);
         assertNull(state.apply(new Entry(1, 3, EntryKind.NOOP, new byte[0])));
         ConfigEntry nothing = new ConfigEntry(Membership.EMPTY, new byte[0]);
         assertNull(state.apply(new Entry(2, 3, EntryKind.CONFIG, nothing.encode())));
@@ -150,7 +151,8 @@ class AlarmAndMemberTest {
 
     @Test
     void invalidEntryThrows() {
-        ReplicatedState state = ReplicatedState.recover(new MemoryStateFile(), row -> null, StateLimits.DEFAULTS);
+        ReplicatedState state =
+                ReplicatedState.recover(new MemoryStateFile().image(), row -> null, StateLimits.DEFAULTS);
         Entry gap = new Entry(2, 1, EntryKind.NOOP, new byte[0]);
         assertThrows(IllegalStateException.class, () -> state.apply(gap));
         byte[] unknown = new Command(CommandKind.PUT, 1, 1, 0, 1, "", ByteString.EMPTY).encode();

@@ -59,7 +59,7 @@ class CompactionTest {
         member.compactFully(4);
         member.flush();
         assertEquals(rows(3, 4, 5), member.file.rowIds());
-        assertEquals(4, member.file.meta().compactFinished());
+        assertEquals(4, member.file.image().meta().compactFinished());
     }
 
     @Test
@@ -122,7 +122,7 @@ class CompactionTest {
         member.flush();
         assertTrue(member.file.rowIds().size() < 3000);
         assertTrue(member.file.rowIds().size() > 1);
-        assertEquals(0, member.file.meta().compactFinished());
+        assertEquals(0, member.file.image().meta().compactFinished());
         member.restart();
         assertTrue(member.state().compactionPending());
         sweep();

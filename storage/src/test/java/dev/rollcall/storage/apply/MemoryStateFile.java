@@ -11,11 +11,10 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A state file in memory that applies sealed batches. Any thread may read values. */
-public final class MemoryStateFile implements StateImage, ValueLoader {
+public final class MemoryStateFile implements ValueLoader {
     private final ConcurrentSkipListMap<Long, KvRow> rows = new ConcurrentSkipListMap<>();
     private final TreeMap<Long, LeaseRow> leases = new TreeMap<>();
     private final TreeMap<String, AlarmRow> alarms = new TreeMap<>();
@@ -62,34 +61,14 @@ public final class MemoryStateFile implements StateImage, ValueLoader {
         return reads.get();
     }
 
-    @Override
-    public StateMeta meta() {
-        return meta;
-    }
-
-    @Override
-    public List<LeaseRow> leases() {
-        return List.copyOf(leases.values());
-    }
-
-    @Override
-    public List<AlarmRow> alarms() {
-        return List.copyOf(alarms.values());
-    }
-
-    @Override
-    public List<MemberRow> members() {
-        return List.copyOf(members.values());
-    }
-
-    @Override
-    public List<AuthRow> auth() {
-        return List.copyOf(auth.values());
-    }
-
-    @Override
-    public void forEachRow(Consumer<KvRow> consumer) {
-        rows.values().forEach(consumer);
+    public StateImage image() {
+        return new StateImage(
+                meta,
+                List.copyOf(leases.values()),
+                List.copyOf(alarms.values()),
+                List.copyOf(members.values()),
+                List.copyOf(auth.values()),
+                rows.values()::forEach);
     }
 
     @Override

@@ -7,25 +7,18 @@ import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.apply.StateHash;
 import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.apply.StateLimits;
-import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.mvcc.ValueLoader;
-import dev.rollcall.storage.row.AlarmRow;
-import dev.rollcall.storage.row.AuthRow;
 import dev.rollcall.storage.row.KvRow;
-import dev.rollcall.storage.row.LeaseRow;
-import dev.rollcall.storage.row.StateMeta;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -123,7 +116,13 @@ class EtcdSnapshotFuzzTest {
                 Progress.NONE);
         ValueLoader values = id -> Objects.requireNonNull(rows.get(id)).value();
         ReplicatedState state = ReplicatedState.recover(
-                new Image(snapshot.meta(), snapshot.leases(), List.of(), List.of(), snapshot.auth(), rows.values()),
+                new StateImage(
+                        snapshot.meta(),
+                        snapshot.leases(),
+                        List.of(),
+                        List.of(),
+                        snapshot.auth(),
+                        rows.values()::forEach),
                 values,
                 new StateLimits(4 << 10, 64 << 10));
         for (long revision = Math.max(2, state.kv().compactRevision());
@@ -134,19 +133,5 @@ class EtcdSnapshotFuzzTest {
         int hash = StateHash.of(state);
         state.compactStep(Integer.MAX_VALUE);
         assertEquals(hash, StateHash.of(state));
-    }
-
-    private record Image(
-            StateMeta meta,
-            List<LeaseRow> leases,
-            List<AlarmRow> alarms,
-            List<MemberRow> members,
-            List<AuthRow> auth,
-            Collection<KvRow> rows)
-            implements StateImage {
-        @Override
-        public void forEachRow(Consumer<KvRow> consumer) {
-            rows.forEach(consumer);
-        }
     }
 }

@@ -70,7 +70,7 @@ class CrashTest {
 
     private void check(long acknowledged) {
         try (DataDirectory directory = DataDirectory.open(path)) {
-            SqliteLog log = SqliteLog.open(directory, new MemberIdentity(1, 2));
+            SqliteLog log = LogFixtures.open(directory, new MemberIdentity(1, 2));
             SqliteState state = SqliteState.open(directory, directory.stateFileName(), log::durableIndex);
             StateImage image = state.image();
             long applied = image.meta().applied();

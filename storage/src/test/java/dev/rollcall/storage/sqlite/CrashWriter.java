@@ -44,7 +44,7 @@ final class CrashWriter implements SqliteLog.Completions {
 
     public static void main(String[] args) throws InterruptedException {
         DataDirectory directory = DataDirectory.open(Path.of(args[0]));
-        SqliteLog log = SqliteLog.open(directory, new MemberIdentity(1, 2));
+        SqliteLog log = LogFixtures.open(directory, new MemberIdentity(1, 2));
         SqliteState state = SqliteState.open(directory, directory.stateFileName(), log::durableIndex);
         long applied = state.image().meta().applied();
         RecoveredLog recovered = log.recover(LogFixtures.anyTerm(applied));

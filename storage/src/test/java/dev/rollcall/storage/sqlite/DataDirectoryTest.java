@@ -39,7 +39,7 @@ class DataDirectoryTest {
             assertTrue(directory.fresh());
             assertEquals("state-1.db", directory.stateFileName());
             id = directory.directoryId();
-            SqliteLog log = SqliteLog.open(directory, new MemberIdentity(1, 2));
+            SqliteLog log = LogFixtures.open(directory, new MemberIdentity(1, 2));
             SqliteState state = SqliteState.open(directory, directory.stateFileName(), log::durableIndex);
             LogFixtures.Reports reports = new LogFixtures.Reports();
             log.start(reports);
@@ -130,25 +130,6 @@ class DataDirectoryTest {
     }
 
     @Test
-    void rejectsOtherClusterOrMember() {
-        try (DataDirectory directory = DataDirectory.open(parent)) {
-            SqliteLog.open(directory, new MemberIdentity(0xabc, 1)).close();
-            assertEquals(
-                    new MemberIdentity(0xabc, 1),
-                    SqliteLog.open(directory, null).identity());
-            String cluster = message(directory, new MemberIdentity(0xdef, 1));
-            assertTrue(cluster.contains("cluster abc") && cluster.contains("def"), cluster);
-            assertTrue(cluster.contains("use another --data-dir"), cluster);
-            assertTrue(message(directory, new MemberIdentity(0xabc, 2)).contains("belongs to member 1"));
-        }
-    }
-
-    private static String message(DataDirectory directory, MemberIdentity expected) {
-        return String.valueOf(assertThrows(DataDirectoryException.class, () -> SqliteLog.open(directory, expected))
-                .getMessage());
-    }
-
-    @Test
     void rejectsFileAsDirectory() throws IOException {
         Path file = Files.createFile(parent.resolve("file"));
         assertTrue(rejection(file).contains("is not a directory"));
@@ -175,7 +156,7 @@ class DataDirectoryTest {
         alter(log, "PRAGMA user_version=1");
         for (int start = 0; start < 2; start++) {
             try (DataDirectory directory = DataDirectory.open(parent);
-                    SqliteLog opened = SqliteLog.open(directory, new MemberIdentity(1, 2))) {
+                    SqliteLog opened = LogFixtures.open(directory, new MemberIdentity(1, 2))) {
                 assertEquals(List.of(), opened.initialMembers());
                 assertFalse(opened.isRemoved());
             }
@@ -193,7 +174,7 @@ class DataDirectoryTest {
             assertEquals(first, log.initialMembers());
         }
         try (DataDirectory directory = DataDirectory.open(parent);
-                SqliteLog log = SqliteLog.open(directory, null)) {
+                SqliteLog log = SqliteLog.open(directory)) {
             assertEquals(new MemberIdentity(7, 2), log.identity());
             assertEquals(first, log.initialMembers());
             assertEquals(Map.of(-2L, other), log.boundDirectories());

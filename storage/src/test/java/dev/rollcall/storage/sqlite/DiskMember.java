@@ -75,7 +75,7 @@ final class DiskMember implements AutoCloseable {
     DiskMember(Path path, long bytesPerSecond) {
         this.path = path;
         directory = DataDirectory.open(path);
-        log = SqliteLog.open(directory, new MemberIdentity(CLUSTER, 1));
+        log = LogFixtures.open(directory, new MemberIdentity(CLUSTER, 1));
         SqliteState opened = SqliteState.open(directory, directory.stateFileName(), log::durableIndex);
         file = opened;
         StateImage image = opened.image();

@@ -93,7 +93,7 @@ class GroupCommitTest {
     void groupsWritesThatArriveDuringFsync(@TempDir Path path) {
         Gate gate = new Gate();
         try (DataDirectory directory = DataDirectory.open(path)) {
-            SqliteLog log = SqliteLog.open(directory, null);
+            SqliteLog log = SqliteLog.open(directory);
             log.start(gate);
             int seq = 0;
             log.append(LogFixtures.write(++seq, 1, List.of(entry(seq, 1))));

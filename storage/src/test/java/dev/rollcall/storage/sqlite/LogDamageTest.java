@@ -16,7 +16,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -53,7 +52,7 @@ class LogDamageTest {
 
     private static long lastIndex(Path path, long applied) {
         try (DataDirectory directory = DataDirectory.open(path)) {
-            return SqliteLog.open(directory, null)
+            return SqliteLog.open(directory)
                     .recover(LogFixtures.anyTerm(applied))
                     .lastIndex();
         }
@@ -118,13 +117,11 @@ class LogDamageTest {
     /** The entry's own checksum is right, but the following ones were computed for another entry. */
     @Test
     void detectsEntryOfAnotherHistory() throws SQLException {
-        try (SqliteFile file = SqliteFile.openForMaintenance(closed.resolve("log.db"), LogFile.FORMAT);
-                PreparedStatement update = file.prepare("UPDATE log SET data = ?, crc = ? WHERE first = 7")) {
+        try (SqliteFile file = SqliteFile.openForMaintenance(closed.resolve("log.db"), LogFile.FORMAT)) {
             EntryChain chain = new EntryChain();
             chain.startAt(file.number("SELECT crc FROM log WHERE first = 6"));
-            update.setBytes(1, chain.encode(List.of(new Entry(7, 1, EntryKind.NORMAL, new byte[] {1}))));
-            update.setLong(2, chain.crc());
-            assertEquals(1, update.executeUpdate());
+            byte[] data = chain.encode(List.of(new Entry(7, 1, EntryKind.NORMAL, new byte[] {1})));
+            assertEquals(1, file.update("UPDATE log SET data = ?, crc = ? WHERE first = 7", data, chain.crc()));
             file.commit();
         }
         assertTrue(damage(closed, 0).contains("entries 8 to 8 have a bad checksum"));

@@ -33,7 +33,7 @@ class LogEndFileTest {
     void write() {
         Path path = parent.resolve("running");
         try (DataDirectory directory = DataDirectory.open(path);
-                SqliteLog log = SqliteLog.open(directory, OWNER)) {
+                SqliteLog log = LogFixtures.open(directory, OWNER)) {
             LogFixtures.Reports reports = new LogFixtures.Reports();
             log.start(reports);
             for (int i = 1; i <= COMMITS; i++) {
@@ -52,7 +52,7 @@ class LogEndFileTest {
 
     private static long lastIndex(Path path) {
         try (DataDirectory directory = DataDirectory.open(path);
-                SqliteLog log = SqliteLog.open(directory, OWNER)) {
+                SqliteLog log = LogFixtures.open(directory, OWNER)) {
             return log.recover(LogFixtures.anyTerm(0)).lastIndex();
         }
     }
@@ -99,7 +99,7 @@ class LogEndFileTest {
         byte[] before = Files.readAllBytes(path.resolve("log.db-wal"));
         Path voted;
         try (DataDirectory directory = DataDirectory.open(path);
-                SqliteLog log = SqliteLog.open(directory, OWNER)) {
+                SqliteLog log = LogFixtures.open(directory, OWNER)) {
             LogFixtures.Reports reports = new LogFixtures.Reports();
             log.start(reports);
             log.append(new LogWrite(1, new HardState(2, 3, 0), List.of()));
@@ -117,7 +117,7 @@ class LogEndFileTest {
     void acceptsReplacedEntries() {
         Path path = copy(crashed);
         try (DataDirectory directory = DataDirectory.open(path);
-                SqliteLog log = SqliteLog.open(directory, OWNER)) {
+                SqliteLog log = LogFixtures.open(directory, OWNER)) {
             LogFixtures.Reports reports = new LogFixtures.Reports();
             log.start(reports);
             log.append(new LogWrite(1, new HardState(2, 0, 0), entries(5, 6, 2)));

@@ -1,5 +1,7 @@
 package dev.rollcall.storage.sqlite;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
 import dev.rollcall.raft.core.HardState;
@@ -8,6 +10,7 @@ import dev.rollcall.storage.row.StateMeta;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -15,6 +18,15 @@ import java.util.concurrent.TimeUnit;
 /** Creates log entries and collects the reports of the log. */
 final class LogFixtures {
     private LogFixtures() {}
+
+    /** Opens the log of this member, and initializes it at the first call. */
+    static SqliteLog open(DataDirectory directory, MemberIdentity owner) {
+        SqliteLog log = directory.log().hard().identity() == null
+                ? SqliteLog.initialize(directory, owner, List.of(), Map.of())
+                : SqliteLog.open(directory);
+        assertEquals(owner, log.identity());
+        return log;
+    }
 
     static Entry entry(long index, long term) {
         return new Entry(

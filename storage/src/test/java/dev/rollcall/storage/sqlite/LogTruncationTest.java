@@ -10,7 +10,6 @@ import dev.rollcall.raft.driver.LogWrite;
 import dev.rollcall.raft.driver.RecoveredLog;
 import dev.rollcall.storage.row.StateMeta;
 import java.nio.file.Path;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +32,7 @@ class LogTruncationTest {
     @BeforeEach
     void open() {
         directory = DataDirectory.open(path);
-        log = SqliteLog.open(directory, new MemberIdentity(7, 1));
+        log = LogFixtures.open(directory, new MemberIdentity(7, 1));
     }
 
     @AfterEach
@@ -208,8 +207,7 @@ class LogTruncationTest {
 
     private long rows() throws Exception {
         try (SqliteFile file = SqliteFile.openForMaintenance(path.resolve("log.db"), LogFile.FORMAT);
-                PreparedStatement count = file.prepare("SELECT count(*) FROM log");
-                ResultSet row = count.executeQuery()) {
+                ResultSet row = file.query("SELECT count(*) FROM log")) {
             row.next();
             return row.getLong(1);
         }

@@ -124,7 +124,7 @@ class SavedSnapshotTest {
                 .state();
         try (DataDirectory directory = DataDirectory.open(target)) {
             assertFalse(directory.fresh());
-            SqliteLog log = SqliteLog.open(directory, OWNER);
+            SqliteLog log = LogFixtures.open(directory, OWNER);
             SqliteState state = SqliteState.open(directory, directory.stateFileName(), log::durableIndex);
             ReplicatedState recovered = ReplicatedState.recover(state.image(), state, DiskMember.LIMITS);
             assertEquals(MEMBERS, recovered.members().rows());

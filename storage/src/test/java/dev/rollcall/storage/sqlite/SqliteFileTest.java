@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
@@ -70,8 +69,7 @@ class SqliteFileTest {
     }
 
     private static String text(SqliteFile file, String sql) throws SQLException {
-        try (PreparedStatement statement = file.prepare(sql);
-                ResultSet row = statement.executeQuery()) {
+        try (ResultSet row = file.query(sql)) {
             assertTrue(row.next());
             return row.getString(1);
         }

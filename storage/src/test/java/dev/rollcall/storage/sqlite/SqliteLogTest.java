@@ -39,7 +39,7 @@ class SqliteLogTest {
     @BeforeEach
     void open() {
         directory = DataDirectory.open(path);
-        log = SqliteLog.open(directory, new MemberIdentity(7, 1));
+        log = LogFixtures.open(directory, new MemberIdentity(7, 1));
         start();
     }
 
@@ -58,7 +58,7 @@ class SqliteLogTest {
     private RecoveredLog reopen(long applied) {
         close();
         directory = DataDirectory.open(path);
-        log = SqliteLog.open(directory, new MemberIdentity(7, 1));
+        log = LogFixtures.open(directory, new MemberIdentity(7, 1));
         RecoveredLog recovered = log.recover(LogFixtures.anyTerm(applied));
         start();
         return recovered;
@@ -122,7 +122,7 @@ class SqliteLogTest {
     void commitsBeforeReporting() throws Exception {
         close();
         directory = DataDirectory.open(path);
-        log = SqliteLog.open(directory, null);
+        log = SqliteLog.open(directory);
         seq = 0;
         SqliteLog opened = log;
         List<Long> seen = new ArrayList<>();

@@ -41,7 +41,7 @@ final class StorageBench implements SqliteLog.Completions {
 
     private void run(Path path, int entriesPerCommit, int seconds) throws InterruptedException {
         try (DataDirectory directory = DataDirectory.open(path)) {
-            SqliteLog log = SqliteLog.open(directory, new MemberIdentity(1, 2));
+            SqliteLog log = LogFixtures.open(directory, new MemberIdentity(1, 2));
             SqliteState state = SqliteState.open(directory, directory.stateFileName(), log::durableIndex);
             log.start(this);
             state.start(meta -> {}, this::failed);

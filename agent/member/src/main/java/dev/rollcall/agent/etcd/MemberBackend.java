@@ -323,16 +323,12 @@ public final class MemberBackend implements Backend, AutoCloseable {
             throw new IllegalStateException("a stream must be opened on an event loop");
         }
         Context context = vertx.getOrCreateContext();
+        int step = limits.watch().stepRevisions();
         return loops.computeIfAbsent(
                 Thread.currentThread(),
                 thread -> new EventLoopState(
                         context,
-                        new WatchHub(
-                                vertx,
-                                context,
-                                () -> parts.store().kv(),
-                                readWorkers,
-                                limits.watch().stepRevisions()),
+                        new WatchHub(vertx, context, parts.store().kv(), readWorkers, step),
                         new LeaderMonitor(vertx, parts.info(), limits.leaderlessMs()),
                         new HashSet<>()));
     }

@@ -42,6 +42,7 @@ final class PeerHandshake {
         HandshakeResult result = judge(message.sender());
         return result.verdict() == HandshakeResult.Verdict.BIND_FIRST
                 ? vertx.executeBlocking(() -> bind(message.sender()), true)
+                        .otherwise(cause -> Refusal.retryable(String.valueOf(cause)))
                 : Future.succeededFuture(result.rejected() ? Refusal.of(result) : null);
     }
 

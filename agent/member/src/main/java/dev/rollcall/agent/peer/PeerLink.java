@@ -35,13 +35,7 @@ final class PeerLink {
     /** Pause between the response to a round-trip probe and the next probe. */
     private static final long PROBE_INTERVAL_MS = 5_000;
 
-    private final Vertx vertx;
-    private final Context context;
-    private final NetClient client;
-    private final PeerTls tls;
-    private final HostResolver resolver;
-    private final PeerHandshake handshake;
-    private final PeerEvents events;
+    private final Parts parts;
     private final long peer;
     private final StreamKind stream;
     private final List<HttpUrl> urls;
@@ -76,13 +70,7 @@ final class PeerLink {
             PeerEvents events) {}
 
     PeerLink(Parts parts, long peer, StreamKind stream, List<HttpUrl> urls, long maxQueueBytes) {
-        this.vertx = parts.vertx();
-        this.context = parts.context();
-        this.client = parts.client();
-        this.tls = parts.tls();
-        this.resolver = parts.resolver();
-        this.handshake = parts.handshake();
-        this.events = parts.events();
+        this.parts = parts;
         this.peer = peer;
         this.stream = stream;
         this.urls = List.copyOf(urls);
@@ -90,12 +78,12 @@ final class PeerLink {
     }
 
     void start() {
-        context.runOnContext(v -> dial());
+        parts.context.runOnContext(v -> dial());
     }
 
     void close() {
         closed = true; // at once: a connection that ends before the context runs the rest must not be replaced
-        context.runOnContext(v -> {
+        parts.context.runOnContext(v -> {
             up = false;
             if (socket != null) {
                 socket.close();
@@ -111,7 +99,7 @@ final class PeerLink {
     void setReportedUrls(List<HttpUrl> newUrls) {
         if (!newUrls.equals(reportedUrls)) {
             reportedUrls = List.copyOf(newUrls);
-            context.runOnContext(v -> {
+            parts.context.runOnContext(v -> {
                 if (connectedUrl != null && !reportedUrls.contains(connectedUrl)) {
                     redial();
                 }
@@ -121,7 +109,7 @@ final class PeerLink {
 
     /** Closes the connection and connects again at once. */
     void redial() {
-        context.runOnContext(v -> {
+        parts.context.runOnContext(v -> {
             if (socket != null) {
                 socket.close();
             }
@@ -173,7 +161,7 @@ final class PeerLink {
             return false;
         }
         if (drainPending.compareAndSet(false, true)) {
-            context.runOnContext(v -> drain());
+            parts.context.runOnContext(v -> drain());
         }
         return true;
     }
@@ -205,8 +193,9 @@ final class PeerLink {
         int round = attempt / urlCount;
         int next = attempt++ % urlCount;
         HttpUrl url = next < urls.size() ? urls.get(next) : reported.get(next - urls.size());
-        resolver.resolve(url.host(), url.port(), round)
-                .compose(at -> tls.connect(client, at, url))
+        parts.resolver
+                .resolve(url.host(), url.port(), round)
+                .compose(at -> parts.tls.connect(parts.client, at, url))
                 .onComplete(done -> {
                     if (done.succeeded()) {
                         sendHandshake(done.result(), url);
@@ -236,7 +225,7 @@ final class PeerLink {
 
     private void dialLater() {
         if (!closed) {
-            vertx.setTimer(backoff.nextDelayMs(), id -> dial());
+            parts.vertx.setTimer(backoff.nextDelayMs(), id -> dial());
         }
     }
 
@@ -247,7 +236,7 @@ final class PeerLink {
         }
         socket = newSocket;
         connectedUrl = url;
-        long timer = vertx.setTimer(HANDSHAKE_TIMEOUT_MS, id -> {
+        long timer = parts.vertx.setTimer(HANDSHAKE_TIMEOUT_MS, id -> {
             failed("no handshake response from " + url);
             newSocket.close();
         });
@@ -257,11 +246,12 @@ final class PeerLink {
         }));
         newSocket.exceptionHandler(e -> failed("connection to " + url + ": " + TlsCredentials.failureReason(e)));
         newSocket.closeHandler(v -> {
-            vertx.cancelTimer(timer);
+            parts.vertx.cancelTimer(timer);
             connectionClosed(newSocket);
         });
         newSocket.write(Frames.of(
-                FrameType.HANDSHAKE, handshake.message(peer, stream.code()).encode()));
+                FrameType.HANDSHAKE,
+                parts.handshake.message(peer, stream.code()).encode()));
     }
 
     private void frameReceived(NetSocket from, long timer, FrameType type, Buffer payload) {
@@ -269,14 +259,14 @@ final class PeerLink {
             probeResponse(from);
             return;
         }
-        vertx.cancelTimer(timer);
+        parts.vertx.cancelTimer(timer);
         if (type != FrameType.ACCEPTED) {
             Refusal refusal = type == FrameType.REFUSED
                     ? Refusal.decode(payload)
                     : Refusal.retryable("unexpected frame of type " + type);
             handshakeRefused("refused by the peer: " + refusal.why());
             from.close();
-            events.refused(peer, refusal);
+            parts.events.refused(peer, refusal);
             return;
         }
         HandshakeMessage message;
@@ -287,9 +277,7 @@ final class PeerLink {
             from.close();
             return;
         }
-        handshake.check(message).onComplete(checked -> {
-            Refusal refusal =
-                    checked.succeeded() ? checked.result() : Refusal.retryable(String.valueOf(checked.cause()));
+        parts.handshake.check(message).onSuccess(refusal -> {
             String why = refusal == null ? null : refusal.why();
             if (why == null && message.from() != peer) {
                 why = "member " + Long.toHexString(message.from()) + " responded at its address";
@@ -324,8 +312,8 @@ final class PeerLink {
     private void probeResponse(NetSocket from) {
         if (probing) {
             probing = false;
-            events.roundTrip(peer, System.nanoTime() - probedNanos);
-            vertx.setTimer(PROBE_INTERVAL_MS, id -> probe(from));
+            parts.events.roundTrip(peer, System.nanoTime() - probedNanos);
+            parts.vertx.setTimer(PROBE_INTERVAL_MS, id -> probe(from));
         }
     }
 
@@ -353,7 +341,7 @@ final class PeerLink {
 
     private void reportGone() {
         if (stream == StreamKind.CONSENSUS) {
-            events.gone(peer);
+            parts.events.gone(peer);
         }
     }
 

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -126,16 +127,12 @@ public final class Peers implements PeerCalls {
                     receivedFailures.sum());
         }
 
-        void setReportedUrls(List<HttpUrl> reported) {
-            consensus.setReportedUrls(reported);
-            calls.setReportedUrls(reported);
-            snapshots.setReportedUrls(reported);
+        void forEach(Consumer<PeerLink> action) {
+            List.of(consensus, calls, snapshots).forEach(action);
         }
 
         void close() {
-            consensus.close();
-            calls.close();
-            snapshots.close();
+            forEach(PeerLink::close);
         }
     }
 
@@ -225,11 +222,7 @@ public final class Peers implements PeerCalls {
 
     /** Closes all connections that this member has opened, and connects again at once. Any thread. */
     public void redial() {
-        links.values().forEach(peer -> {
-            peer.consensus().redial();
-            peer.calls().redial();
-            peer.snapshots().redial();
-        });
+        links.values().forEach(peer -> peer.forEach(PeerLink::redial));
     }
 
     /**
@@ -271,7 +264,7 @@ public final class Peers implements PeerCalls {
         Links known = links.get(message.from());
         if (known != null) {
             handshakeUrls.put(message.from(), message.urls());
-            known.setReportedUrls(message.urls());
+            known.forEach(link -> link.setReportedUrls(message.urls()));
             return;
         }
         long unlistedCount = links.values().stream().filter(Links::unlisted).count();
@@ -312,7 +305,7 @@ public final class Peers implements PeerCalls {
             PeerLocation of = PeerLocation.decode(payload);
             Links member = links.get(of.member());
             if (member != null && !member.consensus().isUp()) {
-                member.setReportedUrls(of.urls());
+                member.forEach(link -> link.setReportedUrls(of.urls()));
             }
             return true;
         } catch (IllegalArgumentException e) {
@@ -322,17 +315,12 @@ public final class Peers implements PeerCalls {
     }
 
     private Links dial(long peer, List<HttpUrl> urls, boolean unlisted) {
-        PeerLink consensus = link(peer, StreamKind.CONSENSUS, urls, CONSENSUS_QUEUE_BYTES);
-        PeerLink calls = link(peer, StreamKind.CALLS, urls, CALLS_QUEUE_BYTES);
-        PeerLink snapshots = link(peer, StreamKind.SNAPSHOTS, urls, SNAPSHOTS_QUEUE_BYTES);
-        consensus.start();
-        calls.start();
-        snapshots.start();
-        return new Links(urls, unlisted, consensus, calls, snapshots, new LongAdder(), new LongAdder());
-    }
-
-    private PeerLink link(long peer, StreamKind stream, List<HttpUrl> urls, long maxQueueBytes) {
-        return new PeerLink(linkParts, peer, stream, urls, maxQueueBytes);
+        PeerLink consensus = new PeerLink(linkParts, peer, StreamKind.CONSENSUS, urls, CONSENSUS_QUEUE_BYTES);
+        PeerLink calls = new PeerLink(linkParts, peer, StreamKind.CALLS, urls, CALLS_QUEUE_BYTES);
+        PeerLink snapshots = new PeerLink(linkParts, peer, StreamKind.SNAPSHOTS, urls, SNAPSHOTS_QUEUE_BYTES);
+        Links dialed = new Links(urls, unlisted, consensus, calls, snapshots, new LongAdder(), new LongAdder());
+        dialed.forEach(PeerLink::start);
+        return dialed;
     }
 
     /** Sends an encoded consensus message, or drops it; Raft repeats it if necessary. */
@@ -545,9 +533,7 @@ public final class Peers implements PeerCalls {
                 return;
             }
             // The other side sends nothing before it has the response, so no frame arrives during this check.
-            handshake.check(message).onComplete(checked -> {
-                Refusal refusal =
-                        checked.succeeded() ? checked.result() : Refusal.retryable(String.valueOf(checked.cause()));
+            handshake.check(message).onSuccess(refusal -> {
                 if (refusal != null) {
                     refuse(refusal);
                 } else {

@@ -112,7 +112,7 @@ public final class FakeMember
     public FakeMember(Vertx vertx, StateLimits limits, boolean cold, MemberRole role) {
         this.vertx = vertx;
         this.cold = cold;
-        state = ReplicatedState.recover(new EmptyStateImage(), file::get, limits);
+        state = ReplicatedState.recover(EmptyStateImage.IMAGE, file::get, limits);
         onApply(() -> {
             state.bootstrap(List.of(new MemberRow(
                     MEMBER, "one", role, List.of("http://127.0.0.1:2380"), List.of("http://127.0.0.1:2379"))));

@@ -55,8 +55,8 @@ final class RecoveredStore {
     /** All log entries of a stopped member whose log was never truncated. */
     static List<Entry> entries(Path data) {
         try (DataDirectory opened = DataDirectory.open(data);
-                SqliteLog log = SqliteLog.open(opened, null)) {
-            List<Entry> entries = log.recover(new EmptyStateImage().meta()).tail();
+                SqliteLog log = SqliteLog.open(opened)) {
+            List<Entry> entries = log.recover(EmptyStateImage.IMAGE.meta()).tail();
             assertEquals(1, entries.get(0).index());
             return entries;
         }
@@ -68,7 +68,7 @@ final class RecoveredStore {
                 assertEquals(0, acknowledgedRevision, "the directory is empty");
                 return;
             }
-            try (SqliteLog log = SqliteLog.open(opened, null);
+            try (SqliteLog log = SqliteLog.open(opened);
                     SqliteState file = SqliteState.open(opened, opened.stateFileName(), log::durableIndex)) {
                 StateImage image = file.image();
                 ReplicatedState state = ReplicatedState.recover(image, file, StateLimits.DEFAULTS);
@@ -124,7 +124,7 @@ final class RecoveredStore {
     private void updateReference(SqliteLog log, RecoveredLog recovered) {
         ReplicatedState known = reference;
         if (known == null) {
-            known = ReplicatedState.recover(new EmptyStateImage(), row -> null, StateLimits.DEFAULTS);
+            known = ReplicatedState.recover(EmptyStateImage.IMAGE, row -> null, StateLimits.DEFAULTS);
             known.bootstrap(log.initialMembers());
             hashes.put(0L, stateHash(known));
             reference = known;

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 public abstract class ServedStream implements StreamCall {
     protected final StreamSink sink;
     private boolean ended;
+    private boolean awaitingWritable;
     private @Nullable Set<ServedStream> openStreams;
 
     protected ServedStream(StreamSink sink) {
@@ -20,6 +21,17 @@ public abstract class ServedStream implements StreamCall {
     public final void trackIn(Set<ServedStream> open) {
         openStreams = open;
         open.add(this);
+    }
+
+    /** Runs a task when the client reads again, unless one is waiting already. */
+    protected final void whenWritable(Runnable task) {
+        if (!ended && !awaitingWritable) {
+            awaitingWritable = true;
+            sink.onWritable(() -> {
+                awaitingWritable = false;
+                task.run();
+            });
+        }
     }
 
     /** Releases the resources of the stream. Called once, when it has ended. */

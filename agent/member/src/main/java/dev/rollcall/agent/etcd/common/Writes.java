@@ -1,9 +1,6 @@
 package dev.rollcall.agent.etcd.common;
 
 import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.member.api.Proposer;
-import dev.rollcall.agent.member.api.RequestTimes;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.ResponseHeader;
@@ -16,34 +13,10 @@ import io.vertx.core.Future;
 import java.util.Objects;
 
 /** Proposes writes and encodes their responses. Checks the apply backlog and the size of the request first. */
-public final class Writes {
+public record Writes(
+        MemberComponents parts, Access access, ResponseHeaders headers, EtcdLimits limits, LargeResponses responses) {
     /** Revision in responses of the Cluster service, which have none. */
     public static final long NO_REVISION = 0;
-
-    private final Proposer proposer;
-    private final MemberInfo info;
-    private final Access access;
-    private final ResponseHeaders headers;
-    private final EtcdLimits limits;
-    private final RequestTimes times;
-    private final LargeResponses responses;
-    private final StoreViews store;
-
-    public Writes(
-            MemberComponents parts,
-            Access access,
-            ResponseHeaders headers,
-            EtcdLimits limits,
-            LargeResponses responses) {
-        this.responses = responses;
-        this.store = parts.store();
-        this.access = access;
-        this.proposer = parts.proposer();
-        this.info = parts.info();
-        this.times = parts.requestTimes();
-        this.headers = headers;
-        this.limits = limits;
-    }
 
     /** Proposes a write. Completes with the response of the state machine and the store's revision. */
     public Future<byte[]> write(CommandKind kind, byte[] body, CallContext context) {
@@ -64,7 +37,7 @@ public final class Writes {
         ResponseHeader header = headers.at(deferred.revision());
         return responses
                 .read(context, growth -> {
-                    ResponseEncoder encoder = store.kv().open(deferred, header, growth);
+                    ResponseEncoder encoder = parts.store().kv().open(deferred, header, growth);
                     if (encoder == null) {
                         throw applied;
                     }
@@ -80,7 +53,7 @@ public final class Writes {
 
     private Future<CommandResult> propose(CommandKind kind, byte[] body, CallContext context) {
         // Reads the commit index first. In the other order, entries committed in between would look like a backlog.
-        if (info.commitIndex() - info.appliedIndex() > limits.applyBacklogEntries()) {
+        if (parts.info().commitIndex() - parts.info().appliedIndex() > limits.applyBacklogEntries()) {
             return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         Principal principal = access.principal(context);
@@ -92,8 +65,9 @@ public final class Writes {
         long began = System.nanoTime();
         Future<CommandResult> outcome = body.length > limits.maxRequestBytes()
                 ? Future.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception())
-                : proposer.propose(kind, body, principal, limits.timeoutMs(context.timeoutMs()));
-        return outcome.onComplete(ended -> times.command(kind, ended.succeeded(), System.nanoTime() - began));
+                : parts.proposer().propose(kind, body, principal, limits.timeoutMs(context.timeoutMs()));
+        return outcome.onComplete(
+                ended -> parts.requestTimes().command(kind, ended.succeeded(), System.nanoTime() - began));
     }
 
     private byte[] response(CommandResult outcome, long revision) {

@@ -86,7 +86,7 @@ public final class KvService {
         KvStore kv = store.kv();
         RangeResult result = readMeasured(() -> kv.rangeIfLight(request));
         return result != null
-                ? Future.succeededFuture(response(request, result))
+                ? Future.succeededFuture(response(request, result.revision(), result.body()))
                 : shared.responses()
                         .read(
                                 context,
@@ -122,11 +122,6 @@ public final class KvService {
                 return encoder;
             }
         }
-    }
-
-    private byte[] response(RangeRequest request, RangeResult result) {
-        return ResponseHeaders.response(
-                header(request, result.revision()), result.body().build());
     }
 
     public Future<byte[]> put(byte[] body, CallContext context) {
@@ -166,13 +161,12 @@ public final class KvService {
         KvStore kv = store.kv();
         ReadTxnResult result = kv.readTxnIfLight(request);
         return result != null
-                ? Future.succeededFuture(response(request, result))
+                ? Future.succeededFuture(response(request, result.revision(), result.body()))
                 : shared.responses().read(context, growth -> open(request, () -> kv.defer(request), growth));
     }
 
-    private byte[] response(TxnRequest request, ReadTxnResult result) {
-        return ResponseHeaders.response(
-                header(request, result.revision()), result.body().build());
+    private byte[] response(Message request, long revision, Message.Builder body) {
+        return ResponseHeaders.response(header(request, revision), body.build());
     }
 
     private ResponseHeader header(Message request, long revision) {

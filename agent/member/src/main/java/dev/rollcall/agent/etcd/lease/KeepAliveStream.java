@@ -55,7 +55,6 @@ public final class KeepAliveStream extends ServedStream {
     private final ArrayDeque<Renewal> pending = new ArrayDeque<>();
     private long activeNanos = System.nanoTime();
     private boolean halfClosed;
-    private boolean awaitingWritable;
 
     public KeepAliveStream(SharedComponents shared, OpenStreams openStreams, CallContext context, StreamSink sink) {
         super(sink);
@@ -107,7 +106,7 @@ public final class KeepAliveStream extends ServedStream {
                 return;
             }
             if (!sink.writable()) {
-                awaitWritable();
+                whenWritable(this::sendResponses);
                 return;
             }
             pending.remove();
@@ -122,16 +121,6 @@ public final class KeepAliveStream extends ServedStream {
         }
         if (halfClosed) {
             end(null);
-        }
-    }
-
-    private void awaitWritable() {
-        if (!awaitingWritable) {
-            awaitingWritable = true;
-            sink.onWritable(() -> {
-                awaitingWritable = false;
-                sendResponses();
-            });
         }
     }
 

@@ -233,19 +233,11 @@ final class IntervalTree<E> {
 
     private static int compare(KeyInterval a, KeyInterval b) {
         int order = Arrays.compareUnsigned(a.from(), b.from());
-        return order != 0 ? order : compareEnds(a.to(), b.to());
-    }
-
-    /** An open end (null) is greater than any other. */
-    private static int compareEnds(byte @Nullable [] a, byte @Nullable [] b) {
-        if (a == null || b == null) {
-            return (a == null ? 1 : 0) - (b == null ? 1 : 0);
-        }
-        return Arrays.compareUnsigned(a, b);
+        return order != 0 ? order : KeyInterval.compareEnds(a.to(), b.to());
     }
 
     private static byte @Nullable [] maxOf(byte @Nullable [] a, byte @Nullable [] b) {
-        return compareEnds(a, b) >= 0 ? a : b;
+        return KeyInterval.compareEnds(a, b) >= 0 ? a : b;
     }
 
     private static boolean endsAfter(byte @Nullable [] end, byte[] key) {

@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /**
  * The watchers of one event loop that have not received all published events, each with its own cursor.
@@ -56,7 +55,7 @@ final class UnsyncedWatchers {
     private final WatchHub hub;
     private final Vertx vertx;
     private final Context context;
-    private final Supplier<KvStore> store;
+    private final KvStore store;
     private final ReadWorkers workers;
     private final int stepRevisions;
     private final WatcherIndex index = new WatcherIndex();
@@ -72,12 +71,7 @@ final class UnsyncedWatchers {
     private long historyCursor;
 
     UnsyncedWatchers(
-            WatchHub hub,
-            Vertx vertx,
-            Context context,
-            Supplier<KvStore> store,
-            ReadWorkers workers,
-            int stepRevisions) {
+            WatchHub hub, Vertx vertx, Context context, KvStore store, ReadWorkers workers, int stepRevisions) {
         this.hub = hub;
         this.vertx = vertx;
         this.context = context;
@@ -111,7 +105,7 @@ final class UnsyncedWatchers {
 
     private void step() {
         scheduled = false;
-        RevisionFeed feed = store.get().feed();
+        RevisionFeed feed = store.feed();
         long ringStart = feed.ringStart();
         long inRing = NONE;
         long below = NONE;
@@ -151,7 +145,7 @@ final class UnsyncedWatchers {
         if (watcher.state != Watcher.State.UNSYNCED) {
             return true;
         }
-        long compacted = store.get().compactRevision();
+        long compacted = store.compactRevision();
         if (watcher.next < compacted) {
             watcher.stream().cancelCompacted(watcher, compacted);
             return true;
@@ -237,7 +231,7 @@ final class UnsyncedWatchers {
      * streams end.
      */
     private void failed(AsyncResult<?> read, long from) {
-        if (from < store.get().compactRevision()) {
+        if (from < store.compactRevision()) {
             return;
         }
         EtcdException error = Failures.asEtcd(read.cause());

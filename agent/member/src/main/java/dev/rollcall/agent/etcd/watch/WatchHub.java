@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 
 /**
  * The watchers of one event loop.
@@ -36,7 +35,7 @@ public final class WatchHub {
     private static final int MAX_PAUSE_MS = 4;
 
     private final Context context;
-    private final Supplier<KvStore> store;
+    private final KvStore store;
     private final int stepRevisions;
     private final WatcherIndex synced = new WatcherIndex();
     private final UnsyncedWatchers unsynced;
@@ -49,7 +48,7 @@ public final class WatchHub {
     private long nextRevision;
     private boolean paused;
 
-    public WatchHub(Vertx vertx, Context context, Supplier<KvStore> store, ReadWorkers workers, int stepRevisions) {
+    public WatchHub(Vertx vertx, Context context, KvStore store, ReadWorkers workers, int stepRevisions) {
         this.context = context;
         this.store = store;
         this.stepRevisions = stepRevisions;
@@ -86,7 +85,7 @@ public final class WatchHub {
     }
 
     long published() {
-        return store.get().revision();
+        return store.revision();
     }
 
     /** First revision that was not delivered to synced watchers. */
@@ -115,7 +114,7 @@ public final class WatchHub {
 
     /** Adds a watcher and serves it from its cursor on. Sends no events before this call returns. */
     void add(Watcher watcher) {
-        long compacted = store.get().compactRevision();
+        long compacted = store.compactRevision();
         if (watcher.next < compacted) {
             watcher.stream().cancelCompacted(watcher, compacted);
         } else if (watcher.next >= nextRevision) {
@@ -154,7 +153,7 @@ public final class WatchHub {
             active = false;
             return;
         }
-        RevisionFeed feed = store.get().feed();
+        RevisionFeed feed = store.feed();
         long published = feed.published();
         if (nextRevision > published) {
             return;

@@ -6,12 +6,9 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.common.Access;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
-import dev.rollcall.agent.etcd.common.LargeResponses;
 import dev.rollcall.agent.etcd.common.OpenStreams;
-import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.etcd.common.SharedComponents;
-import dev.rollcall.agent.member.api.ReadIndex;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -62,12 +59,10 @@ public final class WatchStream extends ServedStream {
 
     private final Vertx vertx;
     private final WatchHub hub;
-    private final ResponseHeaders headers;
-    private final ReadIndex readIndex;
+    private final SharedComponents shared;
     private final EtcdLimits limits;
     private final OpenStreams openStreams;
     private final Access access;
-    private final LargeResponses responses;
     private final CallContext context;
     /** Auth store for which the access of all watchers was checked. */
     private AuthState checked;
@@ -75,7 +70,6 @@ public final class WatchStream extends ServedStream {
     private final Map<Long, Watcher> watchers = new HashMap<>();
     private long nextId;
     private int unreadResponses;
-    private boolean awaitingWritable;
     private @Nullable Long progressTimer;
     private @Nullable Long expiryTimer;
 
@@ -88,13 +82,11 @@ public final class WatchStream extends ServedStream {
             StreamSink sink) {
         super(sink);
         this.access = shared.access();
-        this.responses = shared.responses();
         this.context = context;
         this.checked = access.state();
-        this.readIndex = shared.member().readIndex();
         this.vertx = vertx;
         this.hub = hub;
-        this.headers = shared.headers();
+        this.shared = shared;
         this.limits = shared.limits();
         this.openStreams = openStreams;
         openStreams.watchStreams.increment();
@@ -158,7 +150,7 @@ public final class WatchStream extends ServedStream {
             hub.add(watcher);
         } else {
             // Another member may have told the client that this revision is compacted. Apply that compaction first.
-            readIndex.await(READ_INDEX_TIMEOUT_MS).onComplete(current -> addIfOpen(watcher));
+            shared.member().readIndex().await(READ_INDEX_TIMEOUT_MS).onComplete(current -> addIfOpen(watcher));
         }
         if (watcher.notifyProgress()) {
             startProgressTimer();
@@ -262,12 +254,12 @@ public final class WatchStream extends ServedStream {
 
     /** Cancels a watcher whose next revision is compacted. */
     void cancelCompacted(Watcher watcher, long compactRevision) {
-        sendControl(remove(watcher).setHeader(headers.at(0)).setCompactRevision(compactRevision));
+        sendControl(remove(watcher).setHeader(shared.headers().at(0)).setCompactRevision(compactRevision));
     }
 
     /** Cancels a watcher whose next revision, with its previous values, exceeds the limit of a response. */
     void cancelTooLarge(Watcher watcher) {
-        responses.report(context, "a watch", TOO_LARGE);
+        shared.responses().report(context, "a watch", TOO_LARGE);
         sendControl(remove(watcher).setCancelReason(TOO_LARGE));
     }
 
@@ -337,7 +329,7 @@ public final class WatchStream extends ServedStream {
     private void cancelBefore(Watcher watcher, long revision) {
         String reason = "rollcall: the events of revision " + revision + " exceed " + limits.readResponseBytes()
                 + " bytes (heap / 8): list the keys again; delete fewer at once, or give the member more memory";
-        responses.report(context, "a watch", reason);
+        shared.responses().report(context, "a watch", reason);
         sendControl(remove(watcher).setCompactRevision(revision + 1).setCancelReason(reason));
     }
 
@@ -408,17 +400,13 @@ public final class WatchStream extends ServedStream {
 
     /** Notifies the hub when the client reads again. */
     void awaitWritable() {
-        if (!ended() && !awaitingWritable) {
-            awaitingWritable = true;
-            sink.onWritable(() -> {
-                awaitingWritable = false;
-                hub.clientWritable();
-            });
-        }
+        whenWritable(hub::clientWritable);
     }
 
     private WatchResponse.Builder response(long revision, long id) {
-        return WatchResponse.newBuilder().setHeader(headers.at(revision)).setWatchId(id);
+        return WatchResponse.newBuilder()
+                .setHeader(shared.headers().at(revision))
+                .setWatchId(id);
     }
 
     private void sendControl(WatchResponse.Builder response) {

@@ -19,6 +19,7 @@ import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.sqlite.SqliteState;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -119,10 +120,7 @@ public final class ApplyLoop
     }
 
     private void applyBatch(List<Entry> committed) {
-        Proposals pending = proposals;
-        if (pending == null) {
-            throw new IllegalStateException("apply: tasks run before start()");
-        }
+        Proposals pending = Objects.requireNonNull(proposals, "apply: tasks run before start()");
         for (Entry entry : committed) {
             long beganNanos = System.nanoTime();
             CommandResult outcome = state.apply(entry, responseMemory);

@@ -30,11 +30,6 @@ public final class LateHeartbeats implements RaftComponent {
     }
 
     @Override
-    public void beforeFlush() {
-        // Nothing to send.
-    }
-
-    @Override
     public void onTimer(long nowNanos) {
         if (leading && nowNanos - lastTimerNanos > lateNanos) {
             count.increment();

@@ -19,7 +19,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
-import java.util.Iterator;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -177,7 +176,7 @@ public final class Proposals implements Proposer, RaftComponent {
         SoftState now = raft.softState();
         boolean leads = now.role() == Role.LEADER && now.term() == forward.term();
         ProposalResult result = leads ? offer(forward.command().proposedIn(now.term())) : ProposalResult.RETRY;
-        if (result.kind() != ProposalResult.Kind.ACCEPTED) {
+        if (!result.accepted()) {
             ForwardRefusal refusal = ForwardRefusal.of(forward.command().requestId(), forward.term(), result.error());
             peers.call(from, FrameType.FORWARD_REFUSED, refusal.encode());
         }
@@ -217,7 +216,7 @@ public final class Proposals implements Proposer, RaftComponent {
      * @return false if it was not proposed
      */
     public boolean proposeAsLeader(CommandKind kind, byte[] body, long term) {
-        return offerAsLeader(kind, body, term).kind() == ProposalResult.Kind.ACCEPTED;
+        return offerAsLeader(kind, body, term).accepted();
     }
 
     private ProposalResult offerAsLeader(CommandKind kind, byte[] body, long term) {
@@ -238,7 +237,7 @@ public final class Proposals implements Proposer, RaftComponent {
         Promise<Void> accepted = Promise.promise();
         raft.post(() -> {
             ProposalResult result = offerAsLeader(kind, body, term);
-            if (result.kind() == ProposalResult.Kind.ACCEPTED) {
+            if (result.accepted()) {
                 accepted.complete();
             } else {
                 EtcdException rejection = result.error();
@@ -276,7 +275,7 @@ public final class Proposals implements Proposer, RaftComponent {
         EtcdException error = result.error();
         if (error != null) {
             fail(proposal, error);
-        } else if (result.kind() == ProposalResult.Kind.ACCEPTED) {
+        } else if (result.accepted()) {
             proposal.term = now.term();
         } else {
             retries.add(proposal);
@@ -304,8 +303,7 @@ public final class Proposals implements Proposer, RaftComponent {
     @Override
     public void onTimer(long nowNanos) {
         retryAll();
-        for (Iterator<PendingProposal> all = pending.values().iterator(); all.hasNext(); ) {
-            PendingProposal proposal = all.next();
+        for (PendingProposal proposal : pending.values()) {
             if (proposal.deadlineNanos - nowNanos <= 0) {
                 fail(proposal, (proposal.leaderLost ? EtcdError.TIMEOUT_LEADER_FAIL : EtcdError.TIMEOUT).exception());
             }

@@ -3,7 +3,6 @@ package dev.rollcall.agent.member.disk;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.consensus.RaftComponent;
 import dev.rollcall.raft.core.RaftStatus;
-import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.raft.driver.RaftDriver;
 import dev.rollcall.storage.sqlite.SqliteLog;
 import dev.rollcall.storage.sqlite.SqliteState;
@@ -14,7 +13,7 @@ import java.util.function.Supplier;
 /**
  * Truncates the beginning of the log. Keeps every entry that is not yet durable in the state file, a number of entries
  * for members that are behind, and everything after a snapshot that is being sent. If the state file's own checkpoints
- * are too far apart, because little is written, it requests one. Runs on the raft thread.
+ * are too far apart, because little is written, it requests one. Runs on the raft thread, whatever the role.
  */
 public final class LogTruncation implements RaftComponent {
     private static final long REQUEST_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -75,15 +74,5 @@ public final class LogTruncation implements RaftComponent {
             lastTruncateNanos = nowNanos;
         }
         return changed;
-    }
-
-    @Override
-    public void leadership(SoftState now) {
-        // Every member truncates its log, whatever its role.
-    }
-
-    @Override
-    public void beforeFlush() {
-        // Truncation runs on the timer.
     }
 }

@@ -69,7 +69,7 @@ public record MemberFiles(
         @Nullable SqliteLog log = null;
         @Nullable SqliteState file = null;
         try {
-            log = directory.fresh() ? createLog(config, directory, joined) : SqliteLog.open(directory, null);
+            log = directory.fresh() ? createLog(config, directory, joined) : SqliteLog.open(directory);
             MemberIdentity identity = requireIdentity(directory, log);
             ForceNewCluster.applyFlag(config, directory, log, identity.memberId());
             file = SqliteState.open(directory, directory.stateFileName(), log::durableIndex);

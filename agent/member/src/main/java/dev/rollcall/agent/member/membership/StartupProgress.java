@@ -2,15 +2,7 @@ package dev.rollcall.agent.member.membership;
 
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.storage.apply.StateImage;
-import dev.rollcall.storage.member.MemberRow;
-import dev.rollcall.storage.row.AlarmRow;
-import dev.rollcall.storage.row.AuthRow;
-import dev.rollcall.storage.row.KvRow;
-import dev.rollcall.storage.row.LeaseRow;
-import dev.rollcall.storage.row.StateMeta;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -41,11 +33,19 @@ public final class StartupProgress {
         step = () -> "checking the log";
     }
 
-    /** Wraps an image so that reading it reports progress. */
+    /**
+     * Wraps an image so that reading it reports progress. Rows are in the order of revisions, so the share is known
+     * without counting them first.
+     */
     StateImage reading(StateImage image) {
-        Reading reading = new Reading(image);
-        step = reading::text;
-        return reading;
+        AtomicLong rows = new AtomicLong();
+        AtomicLong revision = new AtomicLong();
+        long last = image.meta().revision();
+        step = () -> "reading the state file: " + rows.get() + " rows, to revision " + progress(revision.get(), last);
+        return image.observedBy(row -> {
+            revision.lazySet(row.main());
+            rows.lazySet(rows.get() + 1);
+        });
     }
 
     /** The log is being replayed from the end of the state file. */
@@ -66,58 +66,5 @@ public final class StartupProgress {
 
     private static String progress(long done, long total) {
         return done + " of " + total + ", " + (total == 0 ? 100 : done * 100 / total) + "%";
-    }
-
-    /**
-     * Reports progress while the state file is read. Rows are in the order of revisions, so the share is known without
-     * counting them first.
-     */
-    private static final class Reading implements StateImage {
-        private final StateImage image;
-        private final AtomicLong rows = new AtomicLong();
-        private volatile long revision;
-
-        private Reading(StateImage image) {
-            this.image = image;
-        }
-
-        String text() {
-            return "reading the state file: " + rows.get() + " rows, to revision "
-                    + progress(revision, image.meta().revision());
-        }
-
-        @Override
-        public void forEachRow(Consumer<KvRow> consumer) {
-            image.forEachRow(row -> {
-                revision = row.main();
-                rows.lazySet(rows.get() + 1);
-                consumer.accept(row);
-            });
-        }
-
-        @Override
-        public StateMeta meta() {
-            return image.meta();
-        }
-
-        @Override
-        public List<LeaseRow> leases() {
-            return image.leases();
-        }
-
-        @Override
-        public List<AlarmRow> alarms() {
-            return image.alarms();
-        }
-
-        @Override
-        public List<MemberRow> members() {
-            return image.members();
-        }
-
-        @Override
-        public List<AuthRow> auth() {
-            return image.auth();
-        }
     }
 }

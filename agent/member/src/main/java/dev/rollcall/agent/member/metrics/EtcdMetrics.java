@@ -105,31 +105,33 @@ public record EtcdMetrics(Metrics metrics) {
                 "Revision of users, roles and permissions.",
                 () -> auth.state().revision());
         OperationCounts done = kv.operations();
-        metrics.functionCounter("etcd_mvcc_range_total", "Ranges read.", done::ranges);
-        metrics.functionCounter("etcd_mvcc_put_total", "Puts applied.", done::puts);
-        metrics.functionCounter("etcd_mvcc_delete_total", "Deletes applied.", done::deletes);
-        metrics.functionCounter("etcd_mvcc_txn_total", "Transactions with more than one operation.", done::txns);
+        metrics.functionCounter("etcd_mvcc_range_total", "Ranges read.", done.ranges::sum);
+        metrics.functionCounter("etcd_mvcc_put_total", "Puts applied.", done.puts::sum);
+        metrics.functionCounter("etcd_mvcc_delete_total", "Deletes applied.", done.deletes::sum);
+        metrics.functionCounter("etcd_mvcc_txn_total", "Transactions with more than one operation.", done.txns::sum);
         metrics.gauge(
                 "etcd_debugging_mvcc_total_put_size_in_bytes",
                 "Total size of the keys and values put, in bytes.",
-                done::putBytes);
+                done.putBytes::sum);
         metrics.functionCounter(
                 "etcd_debugging_mvcc_db_compaction_keys_total",
                 "Key revisions deleted by compactions.",
-                done::compactedRevisions);
+                done.compactedRevisions::sum);
         metrics.gauge("etcd_debugging_mvcc_keys_total", "Number of keys.", kv::liveKeys);
         metrics.gauge("etcd_debugging_mvcc_current_revision", "Current revision.", kv::revision);
         metrics.gauge("etcd_debugging_mvcc_compact_revision", "Revision of the last compaction.", kv::compactRevision);
         LeaseCounts counts = leases.counts();
-        metrics.functionCounter("etcd_debugging_lease_granted_total", "Leases granted.", counts::granted);
+        metrics.functionCounter("etcd_debugging_lease_granted_total", "Leases granted.", counts.granted::sum);
         counts.onGrant(metrics.histogram(
                 "etcd_debugging_lease_ttl_total", "TTLs of the leases granted, in seconds.", 1, 24)::record);
         metrics.functionCounter(
                 "etcd_debugging_lease_renewed_total",
                 "Lease renewals processed by this member as leader.",
-                counts::renewed);
-        metrics.functionCounter("etcd_debugging_lease_revoked_total", "Leases revoked or expired.", counts::revoked);
-        metrics.functionCounter("etcd_debugging_server_lease_expired_total", "Leases that expired.", counts::expired);
+                counts.renewed::sum);
+        metrics.functionCounter(
+                "etcd_debugging_lease_revoked_total", "Leases revoked or expired.", counts.revoked::sum);
+        metrics.functionCounter(
+                "etcd_debugging_server_lease_expired_total", "Leases that expired.", counts.expired::sum);
     }
 
     /** Registers the metrics of watches. */

@@ -15,10 +15,13 @@ import java.util.function.LongFunction;
 
 /** Records the events of a member in metrics with etcd's names. A subclass handles the removal of the member. */
 public abstract class EventMetrics implements MemberEvents {
+    /** Weight of the latest sample in a moving average. */
+    private static final double WEIGHT = 0.1;
+
     private final Metrics metrics;
     private final BooleanSupplier leader;
     /** Average duration of the latest fsyncs of the Raft log. The histogram contains all since the start. */
-    private final RecentAverage recentWal = new RecentAverage();
+    private volatile double recentWalSeconds;
     /** Bytes written to the log, exported as a gauge like in etcd. */
     private final LongAdder walBytes = new LongAdder();
 
@@ -81,7 +84,7 @@ public abstract class EventMetrics implements MemberEvents {
         metrics.gauge(
                 "rollcall_wal_fsync_recent_seconds",
                 "Average duration of the latest fsyncs of the Raft log.",
-                recentWal::seconds);
+                () -> recentWalSeconds);
         metrics.gauge(
                 "etcd_disk_wal_write_bytes_total", "Bytes of the entries written to the Raft log.", walBytes::sum);
     }
@@ -89,7 +92,8 @@ public abstract class EventMetrics implements MemberEvents {
     @Override
     public void logCommitted(long nanos) {
         wal.recordNanos(nanos);
-        recentWal.recordNanos(nanos);
+        double before = recentWalSeconds; // only the log writer changes it
+        recentWalSeconds = before + WEIGHT * (nanos / 1e9 - before);
     }
 
     @Override

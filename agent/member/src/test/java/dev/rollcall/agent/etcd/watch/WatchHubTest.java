@@ -448,7 +448,7 @@ class WatchHubTest {
                     return null;
                 });
         WatchHub hub =
-                new WatchHub(vertx, counting, local.member::kv, new ReadWorkers(vertx, "reads", 1, 1, 1_000, 1), 10);
+                new WatchHub(vertx, counting, local.member.kv(), new ReadWorkers(vertx, "reads", 1, 1, 1_000, 1), 10);
         hub.wake();
         assertEquals(0, tasks.get(), "no watchers");
         hub.activate();

@@ -68,7 +68,7 @@ class ProposalsTest {
 
         @Override
         public ProposalResult proposeChange(Command command) {
-            if (changeResult.kind() == ProposalResult.Kind.ACCEPTED) {
+            if (changeResult.accepted()) {
                 proposed.add(command);
             }
             return changeResult;

@@ -3,7 +3,6 @@ package dev.rollcall.agent.member.membership;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import dev.rollcall.agent.etcd.EmptyStateImage;
 import dev.rollcall.agent.member.IdleMemberInfo;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.storage.apply.StateImage;
@@ -11,7 +10,6 @@ import dev.rollcall.storage.row.KvRow;
 import dev.rollcall.storage.row.StateMeta;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -75,21 +73,14 @@ class StartupProgressTest {
     }
 
     private static StateImage image(long revision) {
-        return new EmptyStateImage() {
-            @Override
-            public StateMeta meta() {
-                return new StateMeta(7, 1, revision, 0, 0);
-            }
-
-            @Override
-            public void forEachRow(Consumer<KvRow> consumer) {
-                for (long main = 2; main <= revision; main += 2) {
-                    for (int sub = 0; sub < 2; sub++) {
-                        consumer.accept(new KvRow(main, sub, new byte[] {1}, main, 1, 0, false, new byte[0]));
-                    }
+        StateMeta meta = new StateMeta(7, 1, revision, 0, 0);
+        return new StateImage(meta, List.of(), List.of(), List.of(), List.of(), consumer -> {
+            for (long main = 2; main <= revision; main += 2) {
+                for (int sub = 0; sub < 2; sub++) {
+                    consumer.accept(new KvRow(main, sub, new byte[] {1}, main, 1, 0, false, new byte[0]));
                 }
             }
-        };
+        });
     }
 
     private MemberInfo info() {
