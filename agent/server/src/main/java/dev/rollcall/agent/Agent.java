@@ -36,6 +36,7 @@ import dev.rollcall.agent.page.WebPageRoutes;
 import dev.rollcall.agent.reload.ReloadRoutes;
 import dev.rollcall.agent.reload.Reloader;
 import dev.rollcall.agent.runtime.IdleCheck;
+import dev.rollcall.agent.runtime.PidFile;
 import dev.rollcall.agent.runtime.ShutdownSteps;
 import dev.rollcall.agent.runtime.ShutdownSteps.Step;
 import dev.rollcall.agent.runtime.SystemdNotifier;
@@ -276,6 +277,7 @@ public final class Agent {
         if (isRemoved()) {
             LostDisk.prepareRejoin(config.member());
         }
+        pidFile().ifPresent(PidFile::delete);
         ProcessLog.halt(isRemoved() ? 1 : 0);
     }
 
@@ -329,6 +331,7 @@ public final class Agent {
                 created.discovery()::addServices));
         Discovery discovery = created.discovery();
         discovery.start();
+        pidFile().ifPresent(file -> drainOnSignal(discovery, file));
         reloader.start(discovery::reconfigure);
         created.role().followAddress(address -> addressChanged(discovery, address));
         outageTimer =
@@ -341,6 +344,27 @@ public final class Agent {
         }
         serving = true;
         vertx.runOnContext(v -> announceReady(created, progressTimer));
+    }
+
+    private Optional<PidFile> pidFile() {
+        return Optional.ofNullable(config.discovery().pidFile()).map(PidFile::new);
+    }
+
+    /** Writes the file only once the handler exists, because the signal ends a process without one. */
+    private static void drainOnSignal(Discovery discovery, PidFile file) {
+        boolean handled = Signals.handle("USR1", () -> {
+            log.info("SIGUSR1: draining all services until the agent restarts");
+            discovery
+                    .registry()
+                    .services()
+                    .drainUntilRestart(null, false)
+                    .onFailure(cause -> log.warn("the store has not confirmed the drain yet: {}", cause.getMessage()));
+        });
+        if (handled) {
+            file.write();
+        } else {
+            log.warn("this JVM allows no handler for SIGUSR1, so --pid-file is not written: use 'rollcall drain'");
+        }
     }
 
     private void reportProgress() {

@@ -185,6 +185,7 @@ public record AgentConfig(
      * @param services services that this agent registers
      * @param source reads them again
      * @param drainDelay time to wait after draining an instance, so that clients stop using it
+     * @param pidFile file for scripts that drain with a signal; null for none
      * @param catalog whether filtered queries are enabled
      * @param datacenter name of the datacenter in responses of the Consul API
      * @param zone zone of this agent; empty for none
@@ -197,6 +198,7 @@ public record AgentConfig(
             List<ServiceDefinition> services,
             ServiceSource source,
             Duration drainDelay,
+            @Nullable Path pidFile,
             boolean catalog,
             String datacenter,
             String zone,

@@ -197,6 +197,7 @@ public final class ConfigLoader {
                 configured.services(),
                 source,
                 settings.duration(Flag.DRAIN_DELAY, Duration.ofSeconds(3)),
+                settings.has(Flag.PID_FILE) ? settings.value(Flag.PID_FILE, Path.of(""), Path::of) : null,
                 settings.bool(Flag.CATALOG, true),
                 settings.value(Flag.DATACENTER, "dc1", ConfigLoader::datacenter),
                 zone,

@@ -542,6 +542,12 @@ public enum Flag {
             "3s",
             "Time to wait after draining an instance, so that clients stop using it before it stops.",
             Trait.OURS),
+    PID_FILE(
+            Section.SERVICE,
+            "FILE",
+            "",
+            "File that holds the process ID while the agent runs. With it, SIGUSR1 drains the services until a restart.",
+            Trait.OURS),
 
     AUTH_TOKEN(
             Section.AUTH,
