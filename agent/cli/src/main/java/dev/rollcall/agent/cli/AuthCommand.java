@@ -17,6 +17,7 @@ import dev.rollcall.storage.api.AuthUserGetRequest;
 import dev.rollcall.storage.api.AuthUserGetResponse;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Permission;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
@@ -35,13 +36,13 @@ import picocli.CommandLine.Parameters;
         name = "auth",
         description =
                 "Sets up authentication, so that only the owner of a service can change it. etcdctl manages further users and roles, and disables it.",
-        subcommands = {AuthCommand.Init.class, AuthCommand.GrantService.class},
+        subcommands = {AuthCommand.Init.class, AuthCommand.GrantService.class, AuthCommand.GrantSync.class},
         footer = {"", "Example: rollcall auth init && rollcall auth grant-service payments"})
 final class AuthCommand {
 
     /** Creates users and roles, and reports the files of their passwords. */
     private abstract static class Change extends RootCommand implements AuthChanges {
-        private final List<String> lines = new ArrayList<>();
+        final List<String> lines = new ArrayList<>();
         private final JsonObject passwordFiles = new JsonObject();
 
         @Override
@@ -76,8 +77,45 @@ final class AuthCommand {
             grant(name, role);
         }
 
-        final void report(JsonObject result, String last) {
-            lines.add(last);
+        final List<Permission> permissionsOf(String role) {
+            var get = AuthRoleGetRequest.newBuilder().setRole(role);
+            AuthRoleGetResponse found =
+                    send(EtcdError.ROLE_NOT_FOUND, EtcdMethod.ROLE_GET, get.build(), AuthRoleGetResponse.parser());
+            return found == null ? List.of() : found.getPermList();
+        }
+
+        final void revoke(String role, Permission permission) {
+            var revoke = AuthRoleRevokePermissionRequest.newBuilder()
+                    .setRole(role)
+                    .setKey(permission.getKey())
+                    .setRangeEnd(permission.getRangeEnd());
+            change(EtcdError.ROLE_NOT_FOUND, EtcdMethod.ROLE_REVOKE_PERMISSION, revoke.build());
+        }
+
+        /** Returns how the keys of a service, or of all with a prefix, begin below each directory. */
+        final String keysOf(String service) {
+            if (service.matches("[a-z0-9][a-z0-9-]{0,61}\\*")) {
+                return service.substring(0, service.length() - 1);
+            }
+            if (!Labels.isName(service)) {
+                throw usage("'" + service + "' is not a service name: use letters, digits and _ . : @ -,"
+                        + " or a prefix of a-z, 0-9 and '-' with * at its end");
+            }
+            return Labels.of(service) + "/";
+        }
+
+        final void requireUser(String user) {
+            if (user.equals(ROOT) || user.equals(TokenFormats.VOTER_USER)) {
+                throw usage("the user " + user + " is reserved: name another with --for");
+            }
+            if (!user.matches("[A-Za-z0-9@_][A-Za-z0-9@._-]*")) {
+                throw usage(
+                        "'" + user
+                                + "' cannot be the user of a service: give --for a name of letters, digits, '@', '.', '_' and '-'");
+            }
+        }
+
+        final void report(JsonObject result) {
             printResult(result.put("passwordFiles", passwordFiles), String.join("\n", lines));
         }
 
@@ -114,9 +152,8 @@ final class AuthCommand {
                             prefix(Permission.Type.READWRITE, "rollcall-voters/")));
             user(voter, voter);
             change(EtcdError.ROLE_EXISTS, EtcdMethod.AUTH_ENABLE, AuthEnableRequest.getDefaultInstance());
-            report(
-                    JsonObject.of("enabled", true),
-                    "authentication is enabled; next: rollcall auth grant-service SERVICE");
+            lines.add("authentication is enabled; next: rollcall auth grant-service SERVICE");
+            report(JsonObject.of("enabled", true));
         }
     }
 
@@ -130,8 +167,8 @@ final class AuthCommand {
     static final class GrantService extends Change implements Runnable {
         private static final Pattern AGENT_RECORDS = Pattern.compile("rollcall/agents/((?:[\\w.-]|%40)+)/");
 
-        @Parameters(paramLabel = "SERVICE", description = "a name, or a prefix that ends with *")
-        private String service = "";
+        @Parameters(paramLabel = "SERVICE", arity = "1..*", description = "names, or prefixes that end with *")
+        private List<String> services = new ArrayList<>();
 
         @Option(
                 names = "--for",
@@ -141,22 +178,22 @@ final class AuthCommand {
 
         @Override
         public void run() {
-            boolean isPrefix = service.matches("[a-z0-9][a-z0-9-]{0,61}\\*");
-            if (!isPrefix && !Labels.isName(service)) {
-                throw usage("'" + service + "' is not a service name: use letters, digits and _ . : @ -,"
-                        + " or a prefix of a-z, 0-9 and '-' with * at its end");
-            }
+            // One invalid name changes nothing.
+            services.forEach(this::keysOf);
+            services.forEach(service -> requireUser(userOf(service)));
+            List<JsonObject> grants = services.stream().map(this::grantService).toList();
+            report(grants.size() == 1 ? grants.get(0) : JsonObject.of("grants", new JsonArray(grants)));
+        }
+
+        private String userOf(String service) {
+            return owner != null ? owner : service.replaceFirst("-*\\*$", "");
+        }
+
+        private JsonObject grantService(String service) {
+            boolean isPrefix = service.endsWith("*");
             String label = isPrefix ? service : Labels.of(service);
-            String user = owner != null ? owner : isPrefix ? service.replaceFirst("-*\\*$", "") : service;
-            if (user.equals(ROOT) || user.equals(TokenFormats.VOTER_USER)) {
-                throw usage("the user " + user + " is reserved: name another with --for");
-            }
-            if (!user.matches("[A-Za-z0-9@_][A-Za-z0-9@._-]*")) {
-                throw usage(
-                        "'" + user
-                                + "' cannot be the user of a service: give --for a name of letters, digits, '@', '.', '_' and '-'");
-            }
-            String keys = isPrefix ? service.substring(0, service.length() - 1) : label + "/";
+            String user = userOf(service);
+            String keys = keysOf(service);
             List<Permission> permissions = new ArrayList<>(List.of(prefix(Permission.Type.READ, "rollcall/")));
             for (String kind : List.of("instances", "endpoints", "critical", "external")) {
                 permissions.add(prefix(Permission.Type.READWRITE, "rollcall/" + kind + "/" + keys));
@@ -170,10 +207,9 @@ final class AuthCommand {
             separateAgentRecords(role);
             user(user, role);
             grantAgentRecords(user);
-            report(
-                    JsonObject.of("user", user, "role", role),
-                    "user " + user + " may change " + service + ": start its agents with --agent-user " + user
-                            + " --agent-password-file FILE");
+            lines.add("user " + user + " may change " + service + ": start its agents with --agent-user " + user
+                    + " --agent-password-file FILE");
+            return JsonObject.of("user", user, "role", role);
         }
 
         /** Several users can share the role of a service, so each has a second one for the records of its agents. */
@@ -185,12 +221,7 @@ final class AuthCommand {
 
         /** A role of 0.2.0 includes the agent records of all its users. Each user gets its own before the role loses them. */
         private void separateAgentRecords(String role) {
-            AuthRoleGetResponse granted = send(
-                    EtcdError.ROLE_NOT_FOUND,
-                    EtcdMethod.ROLE_GET,
-                    AuthRoleGetRequest.newBuilder().setRole(role).build(),
-                    AuthRoleGetResponse.parser());
-            for (Permission permission : granted == null ? List.<Permission>of() : granted.getPermList()) {
+            for (Permission permission : permissionsOf(role)) {
                 Matcher records = AGENT_RECORDS.matcher(permission.getKey().toStringUtf8());
                 if (!records.matches()) {
                     continue;
@@ -200,15 +231,49 @@ final class AuthCommand {
                 if (found != null && found.getRolesList().contains(role)) {
                     grantAgentRecords(user);
                 }
-                change(
-                        EtcdError.ROLE_NOT_FOUND,
-                        EtcdMethod.ROLE_REVOKE_PERMISSION,
-                        AuthRoleRevokePermissionRequest.newBuilder()
-                                .setRole(role)
-                                .setKey(permission.getKey())
-                                .setRangeEnd(permission.getRangeEnd())
-                                .build());
+                revoke(role, permission);
             }
+        }
+    }
+
+    @Command(
+            name = "grant-sync",
+            description = {
+                "Creates the user and the role for the sync of a Kubernetes cluster. It may register these services only, and read all.",
+                "The list replaces that of an earlier call. The password of a new user is read from the directory, or created there."
+            },
+            footer = {"", "Example: rollcall auth grant-sync orders 'team-a-*'"})
+    static final class GrantSync extends Change implements Runnable {
+        @Parameters(paramLabel = "SERVICE", description = "names, prefixes that end with *, or * for all")
+        private List<String> services = new ArrayList<>();
+
+        @Option(names = "--cluster", paramLabel = "NAME", description = "that of the sync (default: ${DEFAULT-VALUE})")
+        private String cluster = "kubernetes";
+
+        @Option(names = "--for", paramLabel = "USER", description = "new or existing user (default: ${DEFAULT-VALUE})")
+        private String user = "rollcall-sync";
+
+        @Override
+        public void run() {
+            requireUser(user);
+            refuseIf(!Labels.of(cluster).equals(cluster), "--cluster takes a DNS label: use a-z, 0-9 and '-'");
+            List<Permission> permissions = new ArrayList<>(List.of(prefix(Permission.Type.READ, "rollcall/")));
+            permissions.add(prefix(Permission.Type.READWRITE, "rollcall/imports/" + cluster + "/"));
+            for (String service : services) {
+                String keys = service.equals("*") ? "" : keysOf(service);
+                permissions.add(prefix(Permission.Type.READWRITE, "rollcall/instances/" + keys));
+                permissions.add(prefix(Permission.Type.READWRITE, "rollcall/endpoints/" + keys));
+            }
+            String role = "sync-" + cluster;
+            addRole(role, permissions);
+            permissionsOf(role).stream()
+                    .filter(old -> !permissions.contains(old))
+                    .forEach(old -> revoke(role, old));
+            user(user, role);
+            lines.add("user " + user + " may register "
+                    + (services.isEmpty() ? "no service" : String.join(", ", services))
+                    + ": start the sync with --user " + user + " --password-file FILE");
+            report(JsonObject.of("user", user, "role", role));
         }
     }
 }

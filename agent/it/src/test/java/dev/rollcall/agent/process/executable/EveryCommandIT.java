@@ -97,6 +97,8 @@ class EveryCommandIT {
         environment.put("ROLLCALL_KEY", directory + "/certs/agent.key");
         prints("authentication is enabled", "auth init", "--directory=DIR");
         prints("--agent-user web", "auth grant-service", "web --directory=DIR");
+        prints("\"grants\"", "auth grant-service", "web team-* --json --directory=DIR");
+        prints("--user rollcall-sync", "auth grant-sync", "web --directory=DIR");
         environment.put(
                 "ROLLCALL_USER",
                 "root:" + Files.readString(directory.resolve("root.password")).strip());
