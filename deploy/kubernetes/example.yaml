@@ -26,6 +26,7 @@ spec:
             - { name: ROLLCALL_APP_PORT, value: "8080" }
             - { name: ROLLCALL_LISTEN_CLIENT_URLS, value: "http://localhost:2379" }
             - { name: ROLLCALL_LISTEN_METRICS_URLS, value: "http://0.0.0.0:2381" }
+            - { name: ROLLCALL_PID_FILE, value: "/dev/shm/rollcall-$(ROLLCALL_NAME).pid" }
           ports:
             - { name: metrics, containerPort: 2381 }
           # The service starts when the agent runs, even if the voters are not available.
@@ -33,10 +34,18 @@ spec:
           livenessProbe: { httpGet: { path: /livez, port: 2381 }, timeoutSeconds: 5, failureThreshold: 6 }
           lifecycle:
             preStop:
-              exec: { command: [/opt/rollcall/bin/rollcall, drain, --wait, --until-restart] }
+              exec:
+                # The signal drains without a second JVM. Images before 0.3.0 write no such file, and need the command.
+                command:
+                  - /bin/sh
+                  - -c
+                  - read -r pid <"$ROLLCALL_PID_FILE" && kill -USR1 "$pid" || ROLLCALL_DRAIN_UNTIL_RESTART=true /opt/rollcall/bin/rollcall drain --wait
           resources:
-            requests: { cpu: 20m, memory: 128Mi }
-            limits: { memory: 256Mi } # the preStop hook needs about 90 MiB
+            limits:
+              memory: 256Mi
+            requests:
+              cpu: 20m
+              memory: 128Mi
           securityContext:
             runAsNonRoot: true
             runAsUser: 65532

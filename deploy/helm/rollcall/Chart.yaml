@@ -1,6 +1,6 @@
 apiVersion: v2
 name: rollcall
-description: The voters of a Rollcall cluster, and a template for the agents beside services
+description: The voters of a Rollcall cluster, agents beside labelled pods, and the sync with Kubernetes Services
 type: application
 version: 0.3.0
 appVersion: 0.3.0

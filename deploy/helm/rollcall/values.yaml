@@ -1,5 +1,5 @@
 # Number of voters, 3 or 5. Do not change it after the first start: docs/membership.md describes how to add a member.
-# With 0, a chart that depends on this one gets only the template of the agent.
+# With 0, a chart that depends on this one gets only the templates of the agent.
 voters: 3
 
 # Name of the StatefulSet and the Service; default: that of the release. Do not change it after the first start either.
@@ -20,6 +20,8 @@ auth:
   enabled: false
   # Services, or prefixes such as "team-a-*", whose agents get a user that can change no other.
   services: []
+  # Other namespaces that get copies of these Secrets, each with its entries of the list above. The namespaces must exist.
+  namespaces: {} # shop: [orders]
   # Set it to false to provide the Secrets yourself, also those of root and rollcall-voter. Tools that only render the chart must.
   createSecrets: true
 
@@ -31,7 +33,7 @@ resources:
   requests: { cpu: 100m, memory: 256Mi }
   limits: { memory: 256Mi }
 
-# Fields of the voters' pods. The first three also apply to the Job that creates users.
+# Fields of the voters' pods. The first three also apply to the sync and to the Job that creates users.
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
@@ -49,3 +51,61 @@ networkPolicy: true
 
 # A Deployment that shows how a service runs with an agent.
 example: false
+
+# Pods with the label rollcall.dev/service get an agent. docs/kubernetes.md lists their annotations.
+injection:
+  # auto: if the cluster serves MutatingAdmissionPolicy. true: fail if it does not. The policies need cluster-wide permissions.
+  enabled: auto
+  # A label selector for the namespaces; default: all.
+  namespaceSelector: {}
+  # Whether pods that name no release belong to this one. auto: with a namespaceSelector, or if no other release takes them.
+  default: auto
+  image: "" # default: the image above
+  # Whether that is the native image, which has no shell and needs less memory. auto: if its name or tag contains "native".
+  native: auto
+  # Default: requests of 20m and 128Mi, and a limit of 256Mi; with the native image, 48Mi and 96Mi.
+  resources: {}
+  # Time between the drain of a pod and the SIGTERM of its containers.
+  drainSeconds: 5
+  # More flags of the agents, as variables.
+  environment: {}
+
+# Members for the injected agents and the sync, as HOST:PORT; default: the voters of this release.
+join: []
+
+# The voters answer DNS queries, at a Service such as rollcall-dns.
+dns:
+  enabled: false
+  domain: rollcall
+  clusterIP: "" # CoreDNS forwards to an IP address; default: Kubernetes chooses one
+
+# Each voter saves backups of the store.
+backups:
+  enabled: false
+  interval: 1h
+  keep: 6
+  # A PersistentVolumeClaim with ReadWriteMany. Without it, the backups are on the data volume, and are lost with it.
+  existingClaim: ""
+
+# PodMonitors of the Prometheus Operator for voters, sidecars and the sync.
+monitors:
+  enabled: false
+  interval: 30s
+  labels: {} # those that your Prometheus selects
+
+# Runs "rollcall kubernetes sync".
+sync:
+  enabled: false
+  replicas: 1 # a second one takes over when the first one fails
+  image: "" # default: the image above; the native image lacks the sync
+  cluster: kubernetes # must differ between Kubernetes clusters that share a store
+  namespaces: [] # default: all
+  direction: both # or in, or out
+  expireAfter: 1h
+  # With auth.enabled: the services or prefixes that it may register, or "*" for all; default: auth.services.
+  services: []
+  # For a store whose users this release does not create: the user, and a Secret with the key "password".
+  user: ""
+  secret: ""
+  resources: {} # default: requests of 50m and 256Mi, and a limit of 256Mi
+  environment: {}

@@ -1,5 +1,5 @@
 {{/*
-An agent beside a service, as a native sidecar. Charts that depend on this one can use it, too:
+An agent beside a service, as a native sidecar. "rollcall.inject" derives it from a pod. Charts can also describe it themselves:
 
   initContainers:
     {{- include "rollcall.agent" (dict "image" "rollcall:0.3.0" "join" "rollcall.default.svc:2379" "service" "web" "port" 8080) | nindent 4 }}
@@ -8,22 +8,27 @@ An agent beside a service, as a native sidecar. Charts that depend on this one c
 With "certificates" true, the pod needs a volume "rollcall-certificates" with the files ca.crt, agent.crt and agent.key.
 With a "user", it needs a volume "rollcall-password" with the file "password".
 "environment" is a dictionary of more variables, and "volumeMounts" a list of more mounts.
+"native" and "resources" are like the values of those names below "injection".
 */}}
 {{- define "rollcall.agent" -}}
-{{- $join := list -}}
-{{- range regexFindAll "[^,\\s\"']+" (join "," .join) -1 -}}
-{{- $join = append $join (ternary . (print "https://" .) (or (not $.certificates) (contains "://" .))) -}}
-{{- end -}}
+{{- $native := include "rollcall.isNative" . -}}
 - name: rollcall
   image: {{ required "rollcall.agent needs an image" .image | quote }}
   restartPolicy: Always
   env:
     - { name: ROLLCALL_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-    - { name: ROLLCALL_JOIN, value: {{ join "," $join | quote }} }
+    - { name: ROLLCALL_JOIN, value: {{ include "rollcall.joinUrls" . | quote }} }
+    {{- if hasKey . "service" }}
     - { name: ROLLCALL_APP_NAME, value: {{ include "rollcall.text" .service }} }
+    {{- end }}
+    {{- if .port }}
     - { name: ROLLCALL_APP_PORT, value: {{ .port | quote }} }
+    {{- end }}
     - { name: ROLLCALL_LISTEN_CLIENT_URLS, value: "http://localhost:2379" }
     - { name: ROLLCALL_LISTEN_METRICS_URLS, value: "http://0.0.0.0:2381" }
+    {{- if not $native }}
+    - { name: ROLLCALL_PID_FILE, value: "/dev/shm/rollcall-$(ROLLCALL_NAME).pid" }
+    {{- end }}
     {{- if .certificates }}
     - { name: ROLLCALL_CERTS_DIR, value: /certificates }
     {{- end }}
@@ -39,12 +44,23 @@ With a "user", it needs a volume "rollcall-password" with the file "password".
   # The service starts when the agent runs, even if the voters are not available.
   startupProbe: { httpGet: { path: /livez, port: 2381 }, periodSeconds: 1, failureThreshold: 120 }
   livenessProbe: { httpGet: { path: /livez, port: 2381 }, timeoutSeconds: 5, failureThreshold: 6 }
+  {{- /* An HTTP hook would have to accept drains from the network, because the kubelet has no credentials. */}}
   lifecycle:
     preStop:
-      exec: { command: [/opt/rollcall/bin/rollcall, drain, --wait, --until-restart] }
+      exec:
+        {{- if $native }}
+        command: [/opt/rollcall/bin/rollcall, drain, --wait, --until-restart]
+        {{- else }}
+        # The signal drains without a second JVM. Images before 0.3.0 write no such file, and need the command.
+        command:
+          - /bin/sh
+          - -c
+          - read -r pid <"$ROLLCALL_PID_FILE" && kill -USR1 "$pid" || ROLLCALL_DRAIN_UNTIL_RESTART=true /opt/rollcall/bin/rollcall drain --wait
+        {{- end }}
   resources:
-    requests: { cpu: 20m, memory: 128Mi }
-    limits: { memory: 256Mi } # the preStop hook needs about 90 MiB
+    {{- $requests := dict "cpu" "20m" "memory" (ternary "128Mi" "48Mi" (not $native)) }}
+    {{- $limits := dict "memory" (ternary "256Mi" "96Mi" (not $native)) }}
+    {{- toYaml (mergeOverwrite (dict "requests" $requests "limits" $limits) (.resources | default dict)) | nindent 4 }}
   securityContext:
     {{- include "rollcall.securityContext" . | nindent 4 }}
   {{- if or .certificates .user .volumeMounts }}
@@ -59,6 +75,20 @@ With a "user", it needs a volume "rollcall-password" with the file "password".
     {{- toYaml . | nindent 4 }}
     {{- end }}
   {{- end }}
+{{- end }}
+
+{{/* Not empty for the native image. Takes "image" and "native". */}}
+{{- define "rollcall.isNative" -}}
+{{- if ternary .native (contains "native" (base (toString .image))) (kindIs "bool" .native) }}true{{ end }}
+{{- end }}
+
+{{/* The value of --join. Takes "join" and "certificates". */}}
+{{- define "rollcall.joinUrls" -}}
+{{- $join := list -}}
+{{- range regexFindAll "[^,\\s\"']+" (join "," .join) -1 -}}
+{{- $join = append $join (ternary . (print "https://" .) (or (not $.certificates) (contains "://" .))) -}}
+{{- end -}}
+{{- join "," $join -}}
 {{- end }}
 
 {{- define "rollcall.securityContext" -}}

@@ -9,6 +9,32 @@ app.kubernetes.io/name: rollcall
 app.kubernetes.io/instance: {{ include "rollcall.name" . | quote }}
 {{- end }}
 
+{{- define "rollcall.syncLabels" -}}
+app.kubernetes.io/name: rollcall-sync
+app.kubernetes.io/instance: {{ include "rollcall.name" . | quote }}
+{{- end }}
+
+{{/* The addresses of the store, for pods of any namespace. */}}
+{{- define "rollcall.members" -}}
+{{- if not (or .Values.voters .Values.join) }}{{ fail "this release has no voters: set join to the addresses of the members" }}{{ end }}
+{{- $own := printf "%s.%s.svc:2379" (include "rollcall.name" .) .Release.Namespace }}
+{{- include "rollcall.joinUrls" (dict "join" (.Values.join | default $own) "certificates" .Values.certificates) }}
+{{- end }}
+
+{{/*
+Not empty if the tag of an image is a version before 0.3.0. "helm upgrade --reuse-values" keeps such an image. It also leaves out
+the defaults of values that the earlier chart lacked, which is why the templates repeat them.
+*/}}
+{{- define "rollcall.isOldImage" }}{{ regexFind ":v?0\\.[12]\\.0($|[-@])" . }}{{ end }}
+
+{{/* The user for an entry of auth.services. */}}
+{{- define "rollcall.userOf" }}{{ regexReplaceAll "-*\\*$" . "" }}{{ end }}
+
+{{/* The user that the chart creates for the sync; empty for none. */}}
+{{- define "rollcall.syncUser" -}}
+{{- if and (.Values.auth).enabled (.Values.sync).enabled (not (.Values.sync).user) }}rollcall-sync{{ end }}
+{{- end }}
+
 {{/* The value of --initial-cluster. Pods have stable names in the headless Service. */}}
 {{- define "rollcall.initialCluster" -}}
 {{- range $i := until (int .Values.voters) -}}
@@ -19,7 +45,7 @@ app.kubernetes.io/instance: {{ include "rollcall.name" . | quote }}
 
 {{- define "rollcall.scheme" }}{{ ternary "https" "http" (ne .Values.certificates "") }}{{ end }}
 
-{{/* The nodes on which the voters and the Job may run, each field on a new line. */}}
+{{/* The nodes on which the voters, the sync and the Job may run, each field on a new line. */}}
 {{- define "rollcall.placement" -}}
 {{- range $field := list "nodeSelector" "tolerations" "priorityClassName" }}
 {{- with get $.Values $field }}

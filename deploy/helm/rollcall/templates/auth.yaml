@@ -2,13 +2,22 @@
 {{- if not .Values.voters }}{{ fail "auth.enabled needs voters: set it in the release that has them" }}{{ end }}
 {{- $users := list "root" "rollcall-voter" }}
 {{- range .Values.auth.services }}
-{{- $users = append $users (regexReplaceAll "-*\\*$" . "") }}
+{{- $users = append $users (include "rollcall.userOf" .) }}
 {{- end }}
-{{- $users = uniq $users }}
+{{- range $namespace, $entries := .Values.auth.namespaces }}
+{{- if not $.Values.auth.createSecrets }}{{ fail "auth.namespaces needs auth.createSecrets: otherwise create the copies yourself" }}{{ end }}
+{{- range $entries }}
+{{- if not (has . $.Values.auth.services) }}{{ fail (printf "auth.namespaces.%s: add %s to auth.services" $namespace .) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $syncUser := include "rollcall.syncUser" . }}
+{{- if has $syncUser $users }}{{ fail "the user rollcall-sync belongs to the sync: remove it from auth.services" }}{{ end }}
+{{- $users = append $users $syncUser | compact | uniq }}
 {{- if .Values.auth.createSecrets }}
 {{- range $user := $users }}
 {{- $name := printf "%s-user-%s" (include "rollcall.name" $) $user }}
 {{- $existing := lookup "v1" "Secret" $.Release.Namespace $name }}
+{{- $password := ($existing.data).password | default (randAlphaNum 32 | b64enc) }}
 ---
 apiVersion: v1
 kind: Secret
@@ -19,7 +28,23 @@ metadata:
   annotations:
     helm.sh/resource-policy: keep # like the volumes, whose store has the user
 data:
-  password: {{ if $existing }}{{ $existing.data.password | quote }}{{ else }}{{ randAlphaNum 32 | b64enc | quote }}{{ end }}
+  password: {{ quote $password }}
+{{- range $namespace, $entries := omit ($.Values.auth.namespaces | default dict) $.Release.Namespace }}
+{{- $wanted := list }}
+{{- range $entries }}{{ $wanted = append $wanted (include "rollcall.userOf" .) }}{{ end }}
+{{- if has $user $wanted }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}
+  namespace: {{ quote $namespace }}
+  labels:
+    {{- include "rollcall.labels" $ | nindent 4 }}
+data:
+  password: {{ quote $password }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 ---
@@ -46,10 +71,27 @@ spec:
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      {{- with .Values.auth.services }}
+      {{- $services := .Values.auth.services | default list }}
+      {{- if or $services $syncUser }}
       initContainers:
-        {{- range $i, $service := . }}
+        {{- /* Before 0.3.0, the command takes one service. Values without "join" are reused from that time, and so may be their image. */}}
+        {{- $oldImage := include "rollcall.isOldImage" .Values.image }}
+        {{- if or $oldImage (not (or (hasKey .Values "join") (contains (print ":" .Chart.AppVersion) .Values.image))) }}
+        {{- range $i, $service := $services }}
         {{- include "rollcall.authCommand" (list $ (printf "grant-%d" $i) (printf "grant-service, %q" $service)) | nindent 8 }}
+        {{- end }}
+        {{- else if $services }}
+        {{- include "rollcall.authCommand" (list $ "grant" (prepend $services "grant-service" | toJson | trimAll "[]")) | nindent 8 }}
+        {{- end }}
+        {{- if $syncUser }}
+        {{- if $oldImage }}{{ fail "the user of the sync needs an image of 0.3.0 or later: set image" }}{{ end }}
+        {{- $words := list "grant-sync" (print "--for=" $syncUser) (print "--cluster=" (.Values.sync.cluster | default "kubernetes")) }}
+        {{- if ne (toString .Values.sync.direction) "out" }}
+        {{- $allowed := .Values.sync.services | default $services }}
+        {{- if not $allowed }}{{ fail "the sync may register no service: list them in sync.services, or \"*\" for all" }}{{ end }}
+        {{- $words = concat $words $allowed }}
+        {{- end }}
+        {{- include "rollcall.authCommand" (list $ "grant-sync" (toJson $words | trimAll "[]")) | nindent 8 }}
         {{- end }}
       {{- end }}
       containers:

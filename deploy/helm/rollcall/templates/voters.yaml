@@ -1,4 +1,24 @@
+{{- $dns := .Values.dns | default dict }}
+{{- $backups := .Values.backups | default dict }}
+{{- if and (or $dns.enabled $backups.enabled) (not .Values.voters) }}
+{{- fail "dns.enabled and backups.enabled need voters: set them in the release that has them" }}
+{{- end }}
 {{- if .Values.voters }}
+{{- $backupClaim := and $backups.enabled $backups.existingClaim }}
+{{- $environment := dict }}
+{{- if $dns.enabled }}
+{{- $_ := set $environment "ROLLCALL_DNS_LISTEN" "0.0.0.0:8600" }}
+{{- $_ = set $environment "ROLLCALL_DNS_DOMAIN" ($dns.domain | default "rollcall") }}
+{{- end }}
+{{- if $backups.enabled }}
+{{- $_ := set $environment "ROLLCALL_BACKUP_DIR" (ternary "/data/backups" "/backups" (not $backupClaim)) }}
+{{- $_ = set $environment "ROLLCALL_BACKUP_INTERVAL" ($backups.interval | default "1h") }}
+{{- $_ = set $environment "ROLLCALL_BACKUP_KEEP" ($backups.keep | default 6) }}
+{{- end }}
+{{- range $name, $value := .Values.environment }}
+{{- if hasKey $environment $name }}{{ fail (printf "environment.%s is also set by dns or backups: remove it" $name) }}{{ end }}
+{{- $_ := set $environment $name $value }}
+{{- end }}
 {{- $auth := .Values.auth | default dict -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -81,13 +101,17 @@ spec:
             - { name: ROLLCALL_AGENT_USER, value: rollcall-voter }
             - { name: ROLLCALL_AGENT_PASSWORD_FILE, value: /password/password }
             {{- end }}
-            {{- range $name, $value := .Values.environment }}
+            {{- range $name, $value := $environment }}
             - { name: {{ $name }}, value: {{ include "rollcall.text" $value }} }
             {{- end }}
           ports:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }
             - { name: metrics, containerPort: 2381 }
+            {{- /* Helm merges ports by their number in an upgrade, so the same number for TCP would be lost. Services need no entry. */}}
+            {{- if $dns.enabled }}
+            - { name: dns, containerPort: 8600, protocol: UDP }
+            {{- end }}
           # A large store takes a while to load.
           startupProbe: { httpGet: { path: /livez, port: metrics }, periodSeconds: 2, failureThreshold: 300 }
           livenessProbe: { httpGet: { path: /livez, port: metrics }, timeoutSeconds: 5, failureThreshold: 6 }
@@ -104,16 +128,22 @@ spec:
             {{- if $auth.enabled }}
             - { name: password, mountPath: /password, readOnly: true }
             {{- end }}
+            {{- if $backupClaim }}
+            - { name: backups, mountPath: /backups }
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
-      {{- if or .Values.certificates $auth.enabled .Values.extraVolumes }}
+      {{- if or .Values.certificates $auth.enabled $backupClaim .Values.extraVolumes }}
       volumes:
         {{- if .Values.certificates }}
         - { name: certificates, secret: { secretName: {{ .Values.certificates | quote }}, defaultMode: 0440 } }
         {{- end }}
         {{- if $auth.enabled }}
         - { name: password, secret: { secretName: {{ include "rollcall.name" . }}-user-rollcall-voter, defaultMode: 0440 } }
+        {{- end }}
+        {{- with $backupClaim }}
+        - { name: backups, persistentVolumeClaim: { claimName: {{ quote . }} } }
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
@@ -161,6 +191,25 @@ spec:
     {{- include "rollcall.labels" . | nindent 4 }}
   ports:
     - { name: client, port: 2379 }
+{{- if $dns.enabled }}
+---
+# The address to which CoreDNS forwards: any voter that is ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "rollcall.name" . }}-dns
+  labels:
+    {{- include "rollcall.labels" . | nindent 4 }}
+spec:
+  {{- with $dns.clusterIP }}
+  clusterIP: {{ quote . }}
+  {{- end }}
+  selector:
+    {{- include "rollcall.labels" . | nindent 4 }}
+  ports:
+    - { name: dns, port: 53, targetPort: 8600, protocol: UDP }
+    - { name: dns-tcp, port: 53, targetPort: 8600, protocol: TCP }
+{{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -188,6 +237,9 @@ spec:
   policyTypes: [Ingress]
   ingress:
     - ports: [{ port: client }, { port: metrics }]
+    {{- if $dns.enabled }}
+    - ports: [{ port: 8600, protocol: UDP }, { port: 8600, protocol: TCP }]
+    {{- end }}
     - ports: [{ port: peer }]
       from:
         - podSelector:

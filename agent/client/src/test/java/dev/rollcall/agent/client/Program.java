@@ -43,6 +43,8 @@ public final class Program implements AutoCloseable {
             "micromamba install -c conda-forge kubernetes-server",
             "kube-controller-manager",
             "micromamba install -c conda-forge kubernetes-server",
+            "coredns",
+            "micromamba install -c conda-forge coredns",
             "helm",
             "micromamba install -c conda-forge kubernetes-helm",
             "vault",

@@ -1,7 +1,12 @@
 package dev.rollcall.agent.process.shipped;
 
+import static dev.rollcall.agent.process.shipped.InjectionIT.assertContains;
+import static dev.rollcall.agent.process.shipped.InjectionIT.yaml;
+import static dev.rollcall.agent.process.shipped.PodContainer.at;
+import static dev.rollcall.agent.process.shipped.PodContainer.objects;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentProcess;
@@ -21,15 +26,17 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.yaml.snakeyaml.Yaml;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Installs the Helm chart in a Kubernetes API server, and runs the containers that it has stored as processes. */
-@LongTest(seconds = 40, always = true)
+@LongTest(seconds = 55, always = true)
 class ChartIT {
     private static final String CORE = "/api/v1/namespaces/default/";
     private static final String APPS = "/apis/apps/v1/namespaces/default/";
@@ -99,14 +106,12 @@ class ChartIT {
 
     @Test
     void theJobCreatesTheUserWithWhichTheExampleRegistersAndDrains() throws Exception {
-        JsonObject values =
-                JsonObject.of("example", true, "auth", JsonObject.of("enabled", true, "services", JsonArray.of("web")));
+        JsonObject values = JsonObject.of(
+                "example", true, "auth", JsonObject.of("enabled", true, "services", JsonArray.of("other", "web")));
         kubernetes.install("rollcall", values);
-        for (String user : List.of("root", "rollcall-voter", "web")) {
-            Files.writeString(directory.resolve(user + ".password"), password(user));
-        }
+        String password = password("web");
         kubernetes.install("rollcall", values);
-        assertEquals(Files.readString(directory.resolve("web.password")), password("web"), "an upgrade keeps it");
+        assertEquals(password, password("web"), "an upgrade keeps it");
 
         IsolatedNetwork network = new IsolatedNetwork(directory);
         resources.push(network);
@@ -123,26 +128,129 @@ class ChartIT {
         Await.until(
                 "the voter is ready",
                 () -> network.get("http://rollcall:2379/readyz").endsWith("ok\n"));
-        JsonObject job = pod(createJob("rollcall"));
-        for (JsonObject container : List.of(first(job, "initContainers"), first(job, "containers"))) {
-            run(network, container, container);
-        }
+        JsonObject job = createJob("rollcall");
+        network.run(container(job, "/initContainers/0").command());
+        network.run(container(job, "/containers/0").command());
 
-        JsonObject sidecar = first(pod(kubernetes.get(APPS + "deployments/web")), "initContainers");
-        startAgent(network, "web", variables(sidecar));
-        JsonObject probe = sidecar.getJsonObject("startupProbe").getJsonObject("httpGet");
+        PodContainer sidecar = container(kubernetes.get(APPS + "deployments/web"), "/initContainers/0");
+        resources.push(network.start(sidecar.command()));
+        JsonObject probe = sidecar.spec.getJsonObject("startupProbe").getJsonObject("httpGet");
         Await.until(
                 "the probe passes",
                 () -> network.get("http://10.9.1.2:" + probe.getValue("port") + probe.getString("path"))
                         .endsWith("ok\n"));
         String endpoints = "http://rollcall:2379/v1/health/service/web?passing";
         Await.until("the service gets traffic", () -> network.get(endpoints).contains("8080"));
-        run(
-                network,
-                sidecar,
-                sidecar.getJsonObject("lifecycle").getJsonObject("preStop").getJsonObject("exec"));
+        network.run(sidecar.preStop());
         Await.until(
                 "the service is drained", () -> network.get(endpoints).strip().equals("[]"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0.1.0, '{}'", "0.2.0, 'auth: {enabled: true, services: [a, b]}'"})
+    void upgradesTheChartOfARelease(String version, String values) throws Exception {
+        assumeTrue(Files.exists(Shipped.ROOT.resolve(".git")), "the sources are not in Git: run this in a clone");
+        String commit = Shipped.file(".ci/releases").replaceFirst("(?s).*\n(\\w+) " + version + "\n.*", "$1");
+        Program.run(
+                0,
+                List.of(
+                        "sh",
+                        "-c",
+                        "git -C \"$0\" archive $1 deploy/helm | tar xf - -C \"$2\"",
+                        "" + Shipped.ROOT,
+                        commit,
+                        "" + directory));
+        String name = "v" + version.replace('.', '-');
+        String set = APPS + "statefulsets/" + name;
+        kubernetes.install(name, directory.resolve("deploy/helm/rollcall"), yaml(values));
+        boolean auth = values.contains("auth");
+
+        kubernetes.install(name, JsonObject.of(), "--reuse-values");
+        assertEquals("rollcall:" + version, at(pod(kubernetes.get(set)), "/containers/0/image"));
+        if (auth) {
+            assertEquals(
+                    2,
+                    objects(pod(createJob(name)), "initContainers").size(),
+                    "that image grants one service at a time");
+        }
+        JsonObject features =
+                yaml("{dns: {enabled: true}, backups: {enabled: true, existingClaim: b}, sync: {enabled: true}}")
+                        .put(
+                                "image",
+                                yaml(Shipped.file("deploy/helm/rollcall/values.yaml"))
+                                        .getString("image"));
+        kubernetes.install(name, features, "--reuse-values");
+        assertEquals(
+                "/backups",
+                variables(first(pod(kubernetes.get(set)), "containers")).get("ROLLCALL_BACKUP_DIR"));
+        String reused = kubernetes.helm("get", "manifest", name);
+        kubernetes.install(name, features.mergeIn(yaml(values)));
+        assertEquals(
+                reused,
+                kubernetes.helm("get", "manifest", name),
+                "the defaults of the templates are those of values.yaml");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            injection.enabled=true                                          | needs MutatingAdmissionPolicy
+            injection.enabled=true,image=rollcall:0.2.0                     | 0.3.0 or later
+            sync.enabled=true,image=rollcall:0.3.0-native                   | set sync.image
+            sync.enabled=true,voters=0                                      | set join
+            sync.enabled=true,auth.enabled=true                             | sync.services
+            sync.enabled=true,sync.user=a                                   | sync.secret
+            auth.enabled=true,auth.namespaces.shop={a}                      | add a to auth.services
+            dns.enabled=true,voters=0                                       | need voters
+            backups.enabled=true,environment.ROLLCALL_BACKUP_DIR=/b         | ROLLCALL_BACKUP_DIR
+            """)
+    void refusesValuesThatCannotWork(String values, String advice) throws Exception {
+        assertContains(advice, kubernetes.helm(1, "install", "refused", chart(), "--dry-run", "--set=" + values));
+    }
+
+    @Test
+    void theSyncMayOnlyDoWhatItsValuesNeed() throws Exception {
+        kubernetes.createNamespace("shop");
+        kubernetes.install("least", yaml("sync: {enabled: true, direction: in, namespaces: [shop]}"));
+        String token = kubernetes.token("default", "least-sync");
+        String slices = "/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices";
+        JsonObject slice = yaml("{metadata: {generateName: a}, addressType: IPv4}");
+        Await.until(
+                "it may list", () -> kubernetes.send(token, "GET", slices, null).statusCode() == 200);
+        assertEquals(403, kubernetes.send(token, "POST", slices, slice).statusCode());
+        assertEquals(403, kubernetes.send(token, "GET", CORE + "services", null).statusCode());
+
+        kubernetes.install("least", yaml("sync: {enabled: true}"));
+        Await.until(
+                "it may write",
+                () -> kubernetes.send(token, "POST", slices, slice).statusCode() == 201);
+        assertEquals(
+                200, kubernetes.send(token, "GET", "/api/v1/services", null).statusCode());
+        assertEquals(403, kubernetes.send(token, "GET", CORE + "secrets", null).statusCode());
+    }
+
+    @Test
+    void eachMonitorSelectsAPortOfItsOwnPods() throws Exception {
+        String text = kubernetes.helm("template", "m", chart(), "--set=monitors.enabled=true,sync.enabled=true");
+        List<JsonObject> all = Stream.of(text.split("(?m)^---$"))
+                .skip(1)
+                .map(InjectionIT::yaml)
+                .toList();
+        List<String> scraped = new ArrayList<>();
+        for (JsonObject monitor : all.stream()
+                .filter(one -> one.getString("kind").equals("PodMonitor"))
+                .toList()) {
+            for (JsonObject owner : all) {
+                Object labels = at(owner, "/spec/template/metadata/labels");
+                if (labels != null && labels.equals(at(monitor, "/spec/selector/matchLabels"))) {
+                    objects(first(pod(owner), "containers"), "ports").stream()
+                            .filter(port ->
+                                    port.getValue("name").equals(at(monitor, "/spec/podMetricsEndpoints/0/port")))
+                            .forEach(port ->
+                                    scraped.add(at(owner, "/metadata/name") + ":" + port.getValue("containerPort")));
+                }
+            }
+        }
+        assertEquals(List.of("m:2381", "m-sync:2381"), scraped);
     }
 
     private void startAgent(IsolatedNetwork network, String name, Map<String, String> variables) {
@@ -152,16 +260,9 @@ class ChartIT {
         agent.under(network.enter(), variables).start();
     }
 
-    private void run(IsolatedNetwork network, JsonObject container, JsonObject action) throws Exception {
-        List<String> line = new ArrayList<>(List.of("env"));
-        variables(container).forEach((name, value) -> line.add(name + "=" + value));
-        line.addAll(AgentProcess.rollcall());
-        action.getJsonArray("command").stream().skip(1).forEach(word -> line.add(mounted((String) word)));
-        network.run(line.toArray(String[]::new));
-    }
-
-    private String mounted(String text) {
-        return text.replace("/passwords", "" + directory).replace("/password/password", directory + "/web.password");
+    private PodContainer container(JsonObject owner, String pointer) throws Exception {
+        return new PodContainer(JsonObject.of("metadata", owner.getValue("metadata"), "spec", pod(owner)), pointer)
+                .mount(kubernetes, Files.createTempDirectory(directory, "pod"));
     }
 
     private Map<String, String> variables(JsonObject container) {
@@ -169,7 +270,7 @@ class ChartIT {
                 .map(JsonObject.class::cast)
                 .filter(variable -> variable.containsKey("value"))
                 .collect(Collectors.toMap(
-                        variable -> variable.getString("name"), variable -> mounted(variable.getString("value"))));
+                        variable -> variable.getString("name"), variable -> variable.getString("value")));
     }
 
     private static String password(String user) throws Exception {
@@ -185,9 +286,14 @@ class ChartIT {
     }
 
     private JsonObject createJob(String release) throws Exception {
-        String hooks = kubernetes.helm("get", "hooks", release);
-        Map<String, Object> job = new Yaml().load(hooks.substring(hooks.indexOf("---")));
-        return kubernetes.create("/apis/batch/v1/namespaces/default/jobs?fieldValidation=Strict", new JsonObject(job));
+        return kubernetes.create(
+                "/apis/batch/v1/namespaces/default/jobs?fieldValidation=Strict&dryRun=All", job(kubernetes, release));
+    }
+
+    /** The Job that Helm would run as a hook. */
+    static JsonObject job(ControlPlane cluster, String release) throws Exception {
+        String hooks = cluster.helm("get", "hooks", release);
+        return yaml(hooks.substring(hooks.indexOf("---")));
     }
 
     private static JsonObject pod(JsonObject owner) {

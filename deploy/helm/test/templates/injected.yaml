@@ -1,0 +1,4 @@
+{{- range .Values.pods }}
+---
+{{ include "rollcall.inject" (dict "chart" $.Subcharts.rollcall "pod" .) }}
+{{- end }}
