@@ -265,3 +265,44 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 15m
         exp_samples: [{ labels: '{alertname="RollcallExternalServicesUnchecked"}', value: 1 }]
+
+  - name: a sync returns in time, and later stays away
+    interval: 1m
+    input_series:
+      - { series: 'rollcall_imports_abandoned{job="rollcall", instance="n1"}', values: '0 1 1 0x4 1x10' }
+      - { series: 'rollcall_imports_abandoned{job="rollcall", instance="n2"}', values: '0x18' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 2m }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="RollcallSyncGone"}', value: 1 }]
+
+  - name: first the standby replica of a sync loses a side, and then the elected one
+    interval: 1m
+    input_series:
+      - { series: 'rollcall_sync_active{job="rollcall", instance="elected"}', values: '1x30' }
+      - { series: 'rollcall_sync_connected{job="rollcall", instance="elected", side="store"}', values: '1x30' }
+      - { series: 'rollcall_sync_connected{job="rollcall", instance="elected", side="kubernetes"}', values: '1x15 0x14' }
+      - { series: 'rollcall_sync_active{job="rollcall", instance="standby"}', values: '0x30' }
+      - { series: 'rollcall_sync_connected{job="rollcall", instance="standby", side="store"}', values: '0x15 1x14' }
+      - { series: 'rollcall_sync_connected{job="rollcall", instance="standby", side="kubernetes"}', values: '1x30' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 8m }
+      - expr: count by (alertname, instance, side) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="RollcallSyncDisconnected", instance="standby", side="store"}', value: 1 }]
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 19m }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 23m
+        exp_samples: [{ labels: '{alertname="RollcallSyncStalled"}', value: 1 }]
+
+  - name: Services stay unsynced while another replica is elected
+    interval: 1m
+    input_series:
+      - { series: 'rollcall_sync_problems{job="rollcall", instance="s1"}', values: '2x5 0x9' }
+      - { series: 'rollcall_sync_problems{job="rollcall", instance="s2"}', values: '0x5 2x9' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 8m }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="RollcallSyncProblems"}', value: 1 }]

@@ -1,7 +1,7 @@
 # Alert rules. The severity "page" marks the problems that need an operator at once.
 #
-# They expect two scrape jobs, as in compose/prometheus.yaml: "rollcall" for the agents of one cluster, and "services" for the
-# targets that an agent lists. If one Prometheus scrapes several clusters, give the targets of each a label "cluster".
+# They expect two scrape jobs, as in compose/prometheus.yaml: "rollcall" for the agents and the sync of one cluster, and "services"
+# for the targets that an agent lists. If one Prometheus scrapes several clusters, give the targets of each a label "cluster".
 groups:
   - name: rollcall
     rules:
@@ -153,3 +153,40 @@ groups:
         annotations:
           summary: "{{ $value }} definitions of services without an agent are invalid or exceed a limit."
           description: Their checks do not run. Correct them with "rollcall register", or remove them with "rollcall deregister".
+
+      # One elected agent exports the number, until the instances of that sync have expired.
+      - alert: RollcallSyncGone
+        expr: max by (cluster) (rollcall_imports_abandoned{job="rollcall"}) > 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "The sync of {{ $value }} Kubernetes clusters is gone."
+          description: >-
+            Its instances still get traffic, but may be outdated. They are removed after its --expire-after, and
+            "rollcall instances" shows when. Start the sync, or read in its log what it waits for.
+
+      - alert: RollcallSyncStalled
+        expr: |
+          max by (cluster) (rollcall_sync_active{job="rollcall"} * min without (side) (rollcall_sync_connected)) == 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: No replica of the Kubernetes sync is both elected and connected.
+          description: >-
+            Instances and EndpointSlices are not updated. The log and /readyz of each replica say what it waits for.
+
+      - alert: RollcallSyncDisconnected
+        expr: rollcall_sync_connected{job="rollcall"} == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The sync at {{ $labels.instance }} gets no changes from the side {{ $labels.side }}."
+          description: Its log and /readyz have the error. Check the network, its credentials and their permissions.
+
+      - alert: RollcallSyncProblems
+        expr: max by (cluster) (rollcall_sync_problems{job="rollcall"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} Services of Kubernetes are not synced as their annotations ask."
+          description: The log of the sync and the Events of these Services say what to correct.

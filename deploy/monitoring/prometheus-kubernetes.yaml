@@ -2,7 +2,7 @@
 scrape_configs:
   - job_name: rollcall
     dns_sd_configs:
-      - names: [_metrics._tcp.rollcall-peers.default.svc]
+      - names: [_metrics._tcp.rollcall-peers.default.svc, _metrics._tcp.rollcall-sync.default.svc]
         refresh_interval: 10s
 
   # All instances that are registered. With TLS, use https and a tls_config with a client certificate.

@@ -22,7 +22,18 @@ class MetricsManualTest {
     void listsAllMetrics() throws IOException {
         Set<String> inCode = new TreeSet<>();
         for (String module : Set.of(
-                "base", "grpc", "client", "member", "api", "discovery", "http", "consul", "dns", "xds", "server")) {
+                "base",
+                "grpc",
+                "client",
+                "member",
+                "api",
+                "discovery",
+                "http",
+                "consul",
+                "dns",
+                "xds",
+                "kubernetes",
+                "server")) {
             try (Stream<Path> files = Files.walk(ROOT.resolve("agent/" + module + "/src/main/java"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     inCode.addAll(names(file));

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MonitoringIT {
     private static final String FIRST = "http://10.9.1.1:2379";
     private static final String SECOND = "http://10.9.1.2:2379";
+    private static final int SYNC_POD = 4;
     private static final String API = "http://127.0.0.1:9090/api/v1/";
 
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
@@ -91,6 +92,7 @@ class MonitoringIT {
         fires("RollcallExternalServicesUnchecked");
         loseInstances();
         fires("RollcallProtectionActive");
+        loseKubernetes();
 
         AgentProcess sidecar = start(3, List.of("--join=" + FIRST), anotherVersion());
         start(2, voter(2, "--backup-interval=1s"));
@@ -120,7 +122,43 @@ class MonitoringIT {
         Await.until("no target is left", () -> query("up{job='rollcall'}").isEmpty());
         assertFalse(query(rule("RollcallNoLeader").getString("query")).isEmpty(), "the alert ends with the last pod");
 
-        assertEquals(rules().map(rule -> rule.getString("name")).collect(Collectors.toSet()), fired);
+        assertEquals(
+                Set.of("RollcallSyncProblems"), // its cause needs an API server
+                rules().map(rule -> rule.getString("name"))
+                        .filter(name -> !fired.contains(name))
+                        .collect(Collectors.toSet()));
+    }
+
+    /** One sync has left its state behind, and another one does not reach its API server. */
+    private void loseKubernetes() throws Exception {
+        String state = JsonObject.of("identity", "", "goneSinceMs", System.currentTimeMillis())
+                .encode();
+        network.send(
+                "POST",
+                FIRST + "/v3/kv/put",
+                put("rollcall/imports/gone/state", state).encode());
+        Files.writeString(directory.resolve("kubeconfig"), """
+                current-context: test
+                contexts: [{name: test, context: {cluster: test}}]
+                clusters: [{name: test, cluster: {server: "https://10.9.1.5:6443"}}]
+                """);
+        try (Program sync = network.start(
+                System.getProperty("java.home") + "/bin/java",
+                "-XX:TieredStopAtLevel=1",
+                "-jar",
+                "" + AgentProcess.currentJar(),
+                "kubernetes",
+                "sync",
+                "--endpoints=" + FIRST,
+                "--kubeconfig=" + directory.resolve("kubeconfig"),
+                "--listen=10.9.1.4:2381")) {
+            publishPods(1, SYNC_POD);
+            sync.await("waiting for");
+            fires("RollcallSyncGone");
+            fires("RollcallSyncStalled");
+            fires("RollcallSyncDisconnected");
+            assertEquals(1, query("rollcall_sync_problems{job='rollcall'} == 0").size());
+        }
     }
 
     private void assertHealthy() throws Exception {
@@ -256,13 +294,13 @@ class MonitoringIT {
 
     /** Publishes the records that Kubernetes has for the Services of the chart. */
     private void publishPods(int... pods) throws Exception {
-        List<String> targets = new ArrayList<>();
-        Map<String, List<String>> records = new TreeMap<>(Map.of(
-                "rollcall.default.svc", List.of("10.9.1.1"), "_metrics._tcp.rollcall-peers.default.svc", targets));
+        Map<String, List<String>> records = new TreeMap<>(Map.of("rollcall.default.svc", List.of("10.9.1.1")));
         for (int pod : pods) {
-            String name = "rollcall-" + pod + ".rollcall-peers.default.svc";
+            String service = pod == SYNC_POD ? "rollcall-sync.default.svc" : "rollcall-peers.default.svc";
+            String name = "rollcall-" + pod + "." + service;
             records.put(name, List.of("10.9.1." + pod));
-            targets.add("0 1 2381 " + name + ".");
+            records.computeIfAbsent("_metrics._tcp." + service, absent -> new ArrayList<>())
+                    .add("0 1 2381 " + name + ".");
         }
         network.setAddresses(records);
     }
