@@ -17,8 +17,11 @@ public final class CommandJars {
     }
 
     /** Adds the jars to the context class loader, in which {@link java.util.ServiceLoader} and the libraries search. */
-    public static void load(String command) {
-        URL[] jars = jars(command).stream().map(CommandJars::url).toArray(URL[]::new);
+    public static void load(String command, boolean withLibraries) {
+        URL[] jars = jars(command).stream()
+                .filter(jar -> withLibraries || jar.getName().startsWith("rollcall-"))
+                .map(CommandJars::url)
+                .toArray(URL[]::new);
         Thread.currentThread().setContextClassLoader(new URLClassLoader(jars, CommandJars.class.getClassLoader()));
     }
 

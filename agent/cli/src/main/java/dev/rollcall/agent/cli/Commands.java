@@ -201,7 +201,7 @@ public final class Commands implements CommandRunner {
         if (root.getSubcommands().isEmpty()) {
             ALL.stream().map(CommandLine::new).forEach(root::addSubcommand);
             if ((name.equals("kubernetes") || DESCRIBING.contains(name)) && CommandJars.isInstalled("kubernetes")) {
-                CommandJars.load("kubernetes");
+                CommandJars.load("kubernetes", !DESCRIBING.contains(name));
             }
             ServiceLoader.load(ExternalCommand.class).forEach(root::addSubcommand);
         }

@@ -24,7 +24,8 @@ public final class CommandTree {
                     "COMMAND",
                     List.of("Loads a server of the etcd v3 API and measures it.", "See rollcall bench --help."),
                     List.of()),
-            new CommandHelp("kubernetes", "COMMAND", List.of("Connects the registry with Kubernetes."), List.of()),
+            new CommandHelp(
+                    "kubernetes", "COMMAND", List.of("Joins a Kubernetes cluster with the registry."), List.of()),
             new CommandHelp(
                     "demo",
                     "[OPTIONS]",
