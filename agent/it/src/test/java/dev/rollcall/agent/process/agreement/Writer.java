@@ -41,6 +41,8 @@ enum Writer {
     REGISTER("cli", When.RUNNING, 3, Writer::register),
     /** Chooses the id itself. */
     LIBRARY("resolver", When.RUNNING, 3, Writer::library),
+    /** The part of the sync that writes. {@code SyncIT} has the way from Kubernetes to it. */
+    IMPORTER("kubernetes", When.RUNNING, 1, ImportedInstance::register),
     /** Has no agent that could apply an override. */
     RAW_RECORD("api", When.RUNNING, 3, Writer::rawRecord);
 

@@ -96,9 +96,11 @@ class WritersAgainstReadersIT {
             }
             compare(hosts);
 
-            cases.replaceAll(one -> one.writer() == Writer.RAW_RECORD || random.nextBoolean()
-                    ? one
-                    : new Case(one.writer(), one.host(), override(one.instance(), Planned.oneOf(random, hosts))));
+            cases.replaceAll(one ->
+                    one.writer() == Writer.RAW_RECORD || one.writer() == Writer.IMPORTER || random.nextBoolean()
+                            ? one
+                            : new Case(
+                                    one.writer(), one.host(), override(one.instance(), Planned.oneOf(random, hosts))));
             compare(hosts);
 
             for (String name : names) {

@@ -1,0 +1,72 @@
+package dev.rollcall.agent.process.agreement;
+
+import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.keyvalue.EtcdKeyValue;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.imports.Importer;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.port.KeyValue;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** An outside source that has one instance. */
+record ImportedInstance(Instance instance) implements Importer.Source {
+    static void register(Host host, Planned one) {
+        String source = "source-" + one.port();
+        String label = Labels.of(one.name());
+        ServiceAttributes attributes = ServiceAttributes.NONE
+                .withNames(label.equals(one.name()) ? "" : one.name(), one.id())
+                .withPorts(one.ports());
+        Instance instance = Importer.builder(
+                        source, label, "pod-" + one.port(), InstanceDetails.NONE.withAttributes(attributes))
+                .address(one.address(), one.port())
+                .status(Status.parse(one.status()))
+                .tags(List.of(one.tag()))
+                .weight(one.weight())
+                .build();
+        Vertx vertx = Vertx.vertx();
+        host.onClose(() -> vertx.close().await());
+        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        KeyValue store = new EtcdKeyValue(EtcdClient.connect(vertx, "127.0.0.1:" + host.port));
+        loop.run(
+                new Importer(
+                        loop,
+                        store,
+                        new Importer.Options(source, "test", Duration.ofHours(1)),
+                        new ImportedInstance(instance))::start);
+    }
+
+    @Override
+    public boolean isCurrent() {
+        return true;
+    }
+
+    @Override
+    public String identity() {
+        return "";
+    }
+
+    @Override
+    public Set<String> services() {
+        return Set.of(instance.service());
+    }
+
+    @Override
+    public Collection<Instance> instancesOf(String service, Stream<Instance> stored) {
+        return List.of(instance);
+    }
+
+    @Override
+    public void written(String service, String problem) {}
+
+    @Override
+    public void electionChanged() {}
+}
