@@ -8,24 +8,30 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Joins Services and slices, and drops those that do not concern the sync. At the limit, the slices of the largest namespace give
  * way. Not thread-safe.
  */
 final class ClusterContent {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterContent.class);
+
     private final SyncOptions options;
     private final KeyBudget budget;
-    private final Map<String, Watched> services = new HashMap<>();
+    private final SortedMap<String, Watched> services = new TreeMap<>();
 
     /** The Service of each slice that is held, by its {@link #budgetKey}. */
     private final Map<String, String> owners = new HashMap<>();
 
     private final Map<String, Watched> changes = new HashMap<>();
     private String identity = "";
+    private boolean warned;
 
     ClusterContent(SyncOptions options) {
         this.options = options;
@@ -63,11 +69,29 @@ final class ClusterContent {
         if (service.key().equals("default/kubernetes")) {
             identity = meta.getUid();
         }
+        if (before.isEmpty() && !new Watched(service, Map.of()).isEmpty() && !hasRoomFor(service)) {
+            return false;
+        }
         if (!service.equals(before.service())) {
             set(new Watched(service, before.slices()));
             before.slices().values().forEach(held -> put(service, held.slice()));
         }
         return service.registers() && !before.service().registers();
+    }
+
+    /** Half of the room is kept for namespaces that have few Services. */
+    private boolean hasRoomFor(KubeService service) {
+        int limit = options.maxEndpoints() / 2;
+        boolean fits = services.size() < limit / 2
+                || (services.size() < limit
+                        && services.subMap(service.namespace() + "/", service.namespace() + "0")
+                                        .size()
+                                < limit / 10);
+        if (!fits && !warned) {
+            warned = true;
+            LOG.warn("Service {} and further ones are not synced: give the sync more memory", service.key());
+        }
+        return fits;
     }
 
     void apply(EndpointSlice given, boolean deleted) {

@@ -126,6 +126,17 @@ class TranslationTest {
     }
 
     @Test
+    void manyServicesLeaveRoomForOtherNamespaces() {
+        String text =
+                "{metadata: {name: s%d, namespace: large, uid: u, annotations: {rollcall.dev/target: db}}, spec: {}}";
+        IntStream.range(0, 40)
+                .forEach(
+                        i -> content.apply(YAML.unmarshal("---\n" + text.formatted(i), Service.class), false, content));
+        assertEquals(12, content.takeChanges().size());
+        assertTrue(service("small", "@register: small").service().registers());
+    }
+
+    @Test
     void namePassesOnlyToANamespaceThatSharesIt() {
         Claims claims = new Claims();
         claims.put(service("prod", "@register: web, @shared-with: next"));
