@@ -1,10 +1,18 @@
 package dev.rollcall.agent.bench;
 
+import dev.rollcall.agent.bench.compare.AgentsBenchmark;
+import dev.rollcall.agent.bench.compare.CatalogBenchmark;
+import dev.rollcall.agent.bench.compare.CompareCommand;
+import dev.rollcall.agent.bench.compare.DiscoveryCommand;
+import dev.rollcall.agent.bench.compare.DnsBenchmark;
+import dev.rollcall.agent.bench.compare.EnvoyCommand;
+import dev.rollcall.agent.bench.compare.PermissionBenchmark;
+import dev.rollcall.agent.bench.compare.SidecarBenchmark;
 import dev.rollcall.agent.bench.load.ConnectionPool;
 import dev.rollcall.agent.bench.load.KeepAliveLoad;
+import dev.rollcall.agent.bench.load.KeyedRequests;
 import dev.rollcall.agent.bench.load.LoadOptions;
 import dev.rollcall.agent.bench.load.LoadResult;
-import dev.rollcall.agent.bench.load.UnaryLoad;
 import dev.rollcall.agent.bench.load.WatchLoad;
 import dev.rollcall.agent.cli.ExternalCommand;
 import picocli.CommandLine.Command;
@@ -26,13 +34,13 @@ import picocli.CommandLine.Option;
             LeaseExpiryCommand.class,
             BenchCommand.Mixed.class,
             CompareCommand.class,
-            DnsCommand.class,
-            CatalogCommand.class,
+            DnsBenchmark.class,
+            CatalogBenchmark.class,
             DiscoveryCommand.class,
             EnvoyCommand.class,
-            PermissionsCommand.class,
-            AgentsCommand.class,
-            SidecarCommand.class
+            PermissionBenchmark.class,
+            AgentsBenchmark.class,
+            SidecarBenchmark.class
         },
         footer = {"", "Example: rollcall bench put --clients 100 --total 100000"})
 public final class BenchCommand implements ExternalCommand {
@@ -57,7 +65,7 @@ public final class BenchCommand implements ExternalCommand {
     static final class Put extends LoadCommand {
         @Override
         LoadResult run(ConnectionPool pool, LoadOptions options) throws InterruptedException {
-            return measure(UnaryLoad.puts(), OPERATIONS, pool, options);
+            return measure(KeyedRequests.puts(), OPERATIONS, pool, options);
         }
     }
 
@@ -72,7 +80,7 @@ public final class BenchCommand implements ExternalCommand {
         @Override
         LoadResult run(ConnectionPool pool, LoadOptions options) throws InterruptedException {
             putKeys(pool, options);
-            return measure(UnaryLoad.ranges(consistency == Consistency.s), OPERATIONS, pool, options);
+            return measure(KeyedRequests.ranges(consistency == Consistency.s), OPERATIONS, pool, options);
         }
     }
 
@@ -91,7 +99,7 @@ public final class BenchCommand implements ExternalCommand {
 
         @Override
         LoadResult run(ConnectionPool pool, LoadOptions options) throws InterruptedException {
-            return measure(UnaryLoad.txns(operations), OPERATIONS, pool, options);
+            return measure(KeyedRequests.txns(operations), OPERATIONS, pool, options);
         }
     }
 
@@ -155,7 +163,7 @@ public final class BenchCommand implements ExternalCommand {
         @Override
         LoadResult run(ConnectionPool pool, LoadOptions options) throws InterruptedException {
             putKeys(pool, options);
-            return measure(UnaryLoad.mixed(reads, consistency == Consistency.s), OPERATIONS, pool, options);
+            return measure(KeyedRequests.mixed(reads, consistency == Consistency.s), OPERATIONS, pool, options);
         }
     }
 }

@@ -1,11 +1,11 @@
 package dev.rollcall.agent.bench;
 
 import dev.rollcall.agent.bench.load.ConnectionPool;
+import dev.rollcall.agent.bench.load.KeyedRequests;
 import dev.rollcall.agent.bench.load.Load;
 import dev.rollcall.agent.bench.load.LoadOptions;
 import dev.rollcall.agent.bench.load.LoadResult;
 import dev.rollcall.agent.bench.load.ProgressBar;
-import dev.rollcall.agent.bench.load.UnaryLoad;
 import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.cli.RemoteCommand;
@@ -83,7 +83,7 @@ abstract class LoadCommand extends RemoteCommand implements Callable<Integer> {
         TlsCredentials tls = tls();
         refuseIf(tls == null && endpoints.stream().anyMatch(Endpoint::tls), "endpoints with https need --cacert");
         try (GrpcClient client = new GrpcClient(threads, tls);
-                ConnectionPool pool = ConnectionPool.connect(client, endpoints, conns)) {
+                ConnectionPool pool = new ConnectionPool(client, endpoints, conns, () -> 0)) {
             return run(pool, options).failed() == 0 ? 0 : 1;
         }
     }
@@ -92,7 +92,7 @@ abstract class LoadCommand extends RemoteCommand implements Callable<Integer> {
     final void putKeys(ConnectionPool pool, LoadOptions options) throws InterruptedException {
         LoadOptions puts =
                 options.withTotal(options.keySpace()).withClients(PUT_CLIENTS).withRate(0);
-        LoadResult result = run(UnaryLoad.allKeys(), "keys", pool, puts);
+        LoadResult result = KeyedRequests.allKeys().run(pool, puts, ProgressBar.of(err(), "keys"));
         if (result.failed() > 0) {
             throw new CommandException("cannot put the keys: " + errors(result));
         }
@@ -101,7 +101,7 @@ abstract class LoadCommand extends RemoteCommand implements Callable<Integer> {
     /** Runs a load and prints its result. */
     final LoadResult measure(Load load, String unit, ConnectionPool pool, LoadOptions options)
             throws InterruptedException {
-        LoadResult result = run(load, unit, pool, options);
+        LoadResult result = load.run(pool, options, ProgressBar.of(err(), unit));
         if (json()) {
             out().println(new JsonObject()
                     .put("load", name())
@@ -135,13 +135,6 @@ abstract class LoadCommand extends RemoteCommand implements Callable<Integer> {
         return result;
     }
 
-    private LoadResult run(Load load, String unit, ConnectionPool pool, LoadOptions options)
-            throws InterruptedException {
-        try (Load.Prepared prepared = load.prepare(pool, options)) {
-            return prepared.run(ProgressBar.of(err(), unit));
-        }
-    }
-
     final void println(String format, Object... values) {
         out().println(String.format(Locale.ROOT, format, values));
     }
@@ -158,9 +151,7 @@ abstract class LoadCommand extends RemoteCommand implements Callable<Integer> {
     }
 
     static JsonObject errorCounts(LoadResult result) {
-        JsonObject counts = new JsonObject();
-        new TreeMap<>(result.errors()).forEach(counts::put);
-        return counts;
+        return new JsonObject(new TreeMap<String, Object>(result.errors()));
     }
 
     /** All errors, such as {@code 3: 2 x timeout; 1 x connection lost}. */

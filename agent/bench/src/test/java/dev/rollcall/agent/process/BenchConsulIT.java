@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.bench.compare.ConsulBenchmark;
-import dev.rollcall.agent.bench.compare.PermissionBenchmark;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -16,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BenchConsulIT {
     @Test
     void measuresLookupsWithPermissions(@TempDir Path directory) throws Exception {
-        String table = new PermissionBenchmark(directory, Path.of(BenchCompareIT.launcher(directory))).run(1, 1);
+        String table = BenchIT.runWithOwnServers(directory, "permissions", "--rounds", "1", "--seconds", "1");
         assertEquals(
                 2,
                 table.lines()

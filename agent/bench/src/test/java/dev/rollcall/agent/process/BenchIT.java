@@ -51,7 +51,7 @@ class BenchIT {
 
     @Test
     void measuresFilteredQueries() throws IOException, InterruptedException {
-        String output = runWithOwnServers("catalog", "--instances", "200,1200");
+        String output = runWithOwnServers(directory, "catalog", "--instances", "200,1200");
         assertEquals(
                 List.of("| 200 | 1", "| 200 | 25", "| 200 | 1", "| 1,200 | 1", "| 1,200 | 25", "| 1,200 | 3"),
                 output.lines()
@@ -64,7 +64,7 @@ class BenchIT {
     @Test
     void measuresDns() throws IOException, InterruptedException {
         Program.assume("unbound");
-        String output = runWithOwnServers("dns", "--rounds", "1", "--seconds", "1");
+        String output = runWithOwnServers(directory, "dns", "--rounds", "1", "--seconds", "1");
         assertEquals(
                 16,
                 output.lines().filter(line -> line.matches("\\| \\d.*\\d \\|")).count(),
@@ -73,8 +73,8 @@ class BenchIT {
 
     @Test
     void measuresClientAgents() throws IOException, InterruptedException {
-        String output =
-                runWithOwnServers("agents", "--agents", "12", "--nodes", "1", "--changes", "3", "--seconds", "1");
+        String output = runWithOwnServers(
+                directory, "agents", "--agents", "12", "--nodes", "1", "--changes", "3", "--seconds", "1");
         assertTrue(output.contains("| lists that lacked a healthy instance at any time | 0 |"), output);
         assertEquals(
                 11,
@@ -86,12 +86,12 @@ class BenchIT {
 
     @Test
     void measuresSidecar() throws IOException, InterruptedException {
-        String output = runWithOwnServers("sidecar", "--instances", "200", "--seconds", "1");
+        String output = runWithOwnServers(directory, "sidecar", "--instances", "200", "--seconds", "1");
         assertEquals(3, output.lines().filter(line -> line.contains("| all |")).count(), output);
     }
 
     /** Runs a benchmark that starts its own servers. */
-    private String runWithOwnServers(String... words) throws IOException, InterruptedException {
+    static String runWithOwnServers(Path directory, String... words) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(AgentProcess.rollcall());
         command.addAll(List.of("bench", words[0], "--rollcall", BenchCompareIT.launcher(directory)));
         command.addAll(List.of(words).subList(1, words.length));

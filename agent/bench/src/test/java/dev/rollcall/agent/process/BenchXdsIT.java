@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.bench.compare.EnvoyBenchmark;
-import dev.rollcall.agent.bench.compare.SubscriberBenchmark;
 import dev.rollcall.agent.client.Program;
 import java.nio.file.Path;
 import java.util.List;
@@ -34,10 +33,8 @@ class BenchXdsIT {
 
     @Test
     void measuresXdsStreams(@TempDir Path directory) throws Exception {
-        try (SubscriberBenchmark benchmark =
-                new SubscriberBenchmark(directory, Path.of(BenchCompareIT.launcher(directory)), step -> {})) {
-            String table = benchmark.run(1, 2, 2);
-            assertTrue(table.lines().anyMatch(row -> row.matches("\\| 2 xDS streams( \\| -?[\\d.]+){5} \\|")), table);
-        }
+        String table =
+                BenchIT.runWithOwnServers(directory, "discovery", "--instances=1", "--subscribers=2", "--changes=2");
+        assertTrue(table.lines().anyMatch(row -> row.matches("\\| 2 xDS streams( \\| -?[\\d.]+){5} \\|")), table);
     }
 }

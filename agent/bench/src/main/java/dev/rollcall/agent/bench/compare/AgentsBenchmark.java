@@ -6,17 +6,25 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /**
  * Measures what many client agents cost the voters, and how soon they learn of changes: during their start, at rest, after all
  * voters were killed, and while each instance is replaced. The agents run in one process, the class {@code AgentFleet} of {@code
  * agent/fleet}.
  */
-public final class AgentsBenchmark implements AutoCloseable {
+@Command(
+        name = "agents",
+        description =
+                "Measures what client agents cost the voters. All agents run in one process; each has ten instances"
+                        + " and uses ten services.",
+        footer = {"", "Example: rollcall bench agents --agents 1000"})
+public final class AgentsBenchmark extends ServersCommand {
+    private static final int MAX_AGENTS = 10_000;
+    private static final int MAX_NODES = 7;
     /** As in {@code AgentFleet}. */
     private static final int INSTANCES_PER_AGENT = 10;
     /** As in {@code AgentFleet}. */
@@ -34,44 +42,57 @@ public final class AgentsBenchmark implements AutoCloseable {
     private static final double US_PER_MS = 1e3;
     private static final double US_PER_S = 1e6;
 
-    private final StringBuilder table = new StringBuilder();
-    private final Cluster voters;
-    private final Path directory;
-    private final Consumer<String> log;
     private long lost;
 
-    /** @param log receives each step */
-    public AgentsBenchmark(Path directory, Path launcher, int nodes, Consumer<String> log) {
-        this.voters = new Cluster(Product.rollcall(launcher), nodes, directory, null);
-        this.directory = directory;
-        this.log = log;
+    @Option(names = "--agents", paramLabel = "N", description = "client agents (default: ${DEFAULT-VALUE})")
+    private int agents = 1_000;
+
+    @Option(names = "--nodes", paramLabel = "N", description = "voters (default: ${DEFAULT-VALUE})")
+    private int nodes = 3;
+
+    @Option(names = "--changes", paramLabel = "N", description = "measured changes (default: ${DEFAULT-VALUE})")
+    private int changes = 100;
+
+    @Option(
+            names = "--seconds",
+            paramLabel = "N",
+            description = "time for the measurement without changes (default: ${DEFAULT-VALUE})")
+    private int seconds = 30;
+
+    @Override
+    void validate() {
+        requireRange("--agents", agents, MAX_AGENTS);
+        requireRange("--nodes", nodes, MAX_NODES);
+        requireRange("--changes", changes, Integer.MAX_VALUE);
+        requireRange("--seconds", seconds, Integer.MAX_VALUE);
     }
 
-    /**
-     * Returns a table in Markdown.
-     *
-     * @param seconds duration of the measurement without changes
-     */
-    public String run(int agents, int changes, int seconds) throws IOException, InterruptedException {
-        voters.start();
+    @Override
+    void run(Path launcher, Path directory) throws IOException, InterruptedException {
+        try (Cluster voters = new Cluster(launcher, nodes, directory)) {
+            voters.start();
+            measure(voters, directory);
+        }
+    }
+
+    private void measure(Cluster voters, Path directory) throws IOException, InterruptedException {
         double emptyMb = voters.residentMb();
         // Real agents sync their services to disks of their own.
         Path data = Directories.create(Files.isWritable(MEMORY) ? MEMORY : directory, "rollcall-agents-");
-        Process fleet = startAgents(agents, data);
+        Process fleet = startAgents(voters, data, directory.resolve("agents.log"));
         try {
-            row("Agents: %,d, instances: %,d, voters: %d", "", agents, agents * INSTANCES_PER_AGENT, voters.size());
-            table.append("|---|---|\n");
-            phase(fleet, "START", "start, until each agent has its lists");
-            rest(seconds);
+            row("Agents: %,d, instances: %,d, voters: %d", "", agents, agents * INSTANCES_PER_AGENT, nodes);
+            addLine("|---|---|");
+            phase(voters, fleet, "START", "start, until each agent has its lists");
+            rest(voters);
             changes(fleet, "CHANGE", "ten agents", changes);
             changes(fleet, "COMMON", "all agents", Math.max(1, changes / 5));
-            phase(fleet, "REDEPLOY", "replacement of each instance, until each agent knows it");
+            phase(voters, fleet, "REDEPLOY", "replacement of each instance, until each agent knows it");
             double loadedMb = voters.residentMb();
-            restart(fleet);
+            restart(voters, fleet);
             row("lists that lacked a healthy instance at any time", "%d", lost);
             row("memory of a voter before the restart, MB", "%.0f; %.0f without agents", loadedMb, emptyMb);
             row("CPU of the agents' process, s", "%.0f", ProcFiles.cpuUs(fleet.pid()) / US_PER_S);
-            return table.toString();
         } finally {
             fleet.destroyForcibly().onExit().join();
             Directories.delete(data);
@@ -79,20 +100,19 @@ public final class AgentsBenchmark implements AutoCloseable {
     }
 
     private void row(String what, String figure, Object... values) {
-        String row = String.format(Locale.ROOT, "| " + what + " | " + figure + " |", values);
-        table.append(row).append('\n');
+        addLine("| " + what + " | " + figure + " |", values);
     }
 
-    private void phase(Process fleet, String command, String what) throws IOException {
-        log.accept(what);
+    private void phase(Cluster voters, Process fleet, String command, String what) throws IOException {
+        log(what);
         double beforeUs = voters.cpuUs();
         row(what + ", s", "%.1f", execute(fleet, command) / NANOS_PER_S);
         row("CPU of all voters for it, s", "%.1f", (voters.cpuUs() - beforeUs) / US_PER_S);
     }
 
     /** The JIT compiler first adapts to the rest. */
-    private void rest(int seconds) throws InterruptedException {
-        log.accept("rest, then changes");
+    private void rest(Cluster voters) throws InterruptedException {
+        log("rest, then changes");
         TimeUnit.SECONDS.sleep(seconds);
         double beforeUs = voters.cpuUs();
         TimeUnit.SECONDS.sleep(seconds);
@@ -115,17 +135,17 @@ public final class AgentsBenchmark implements AutoCloseable {
                 times.p99());
     }
 
-    private void restart(Process fleet) throws IOException, InterruptedException {
-        log.accept("restart of all voters");
+    private void restart(Cluster voters, Process fleet) throws IOException, InterruptedException {
+        log("restart of all voters");
         long killedNanos = System.nanoTime();
-        for (int i = 0; i < voters.size(); i++) {
+        for (int i = 0; i < nodes; i++) {
             voters.member(i).kill();
         }
-        for (int i = 0; i < voters.size(); i++) {
+        for (int i = 0; i < nodes; i++) {
             voters.member(i).awaitExit();
         }
         TimeUnit.SECONDS.sleep(DOWN_SECONDS);
-        voters.restartEnded();
+        voters.start();
         if (execute(fleet, "RECOVER") >= TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS)) {
             row("all voters killed and restarted, until all agents are current, s", "more than %d", RECOVERY_SECONDS);
             return;
@@ -148,7 +168,7 @@ public final class AgentsBenchmark implements AutoCloseable {
         return Long.parseLong(line.substring(0, space));
     }
 
-    private Process startAgents(int agents, Path data) throws IOException {
+    private Process startAgents(Cluster voters, Path data, Path log) throws IOException {
         String join = voters.endpoints().stream().map(Object::toString).collect(Collectors.joining(","));
         List<String> command = List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -166,16 +186,9 @@ public final class AgentsBenchmark implements AutoCloseable {
                 Integer.toString(agents),
                 join,
                 data.toString());
-        Process fleet = new ProcessBuilder(command)
-                .redirectError(directory.resolve("agents.log").toFile())
-                .start();
+        Process fleet = new ProcessBuilder(command).redirectError(log.toFile()).start();
         Runtime.getRuntime().addShutdownHook(new Thread(fleet::destroyForcibly, "kill-agents"));
         return fleet;
-    }
-
-    @Override
-    public void close() {
-        voters.close();
     }
 
     /** The build puts it beside the jar of this class. */

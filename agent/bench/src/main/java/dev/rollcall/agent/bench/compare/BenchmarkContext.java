@@ -1,12 +1,12 @@
 package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.bench.load.ConnectionPool;
+import dev.rollcall.agent.bench.load.KeyedRequests;
 import dev.rollcall.agent.bench.load.Load;
 import dev.rollcall.agent.bench.load.LoadOptions;
 import dev.rollcall.agent.bench.load.LoadResult;
 import dev.rollcall.agent.bench.load.ProgressBar;
 import dev.rollcall.agent.bench.load.ProgressListener;
-import dev.rollcall.agent.bench.load.UnaryLoad;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.tls.TlsCredentials;
 import java.io.PrintWriter;
@@ -16,10 +16,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the benchmarks of a comparison share.
+ * The products and settings that a benchmark uses, and the rows that it has measured.
  *
  * @param directory for data and logs of the clusters
  * @param log for the result of each round
+ * @param nodes members of each cluster
  */
 record BenchmarkContext(
         CompareOptions options,
@@ -27,10 +28,25 @@ record BenchmarkContext(
         Product etcd,
         Path directory,
         @Nullable TlsCredentials tls,
-        PrintWriter log) {
+        PrintWriter log,
+        int nodes,
+        List<Row> rows) {
     /** A step of a benchmark on one cluster. */
     interface Step {
         void run(Cluster cluster) throws InterruptedException;
+    }
+
+    Row addRow(String what, int rounds, Goal... goals) {
+        Row row = new Row(nodes, what, false, rounds, List.of(goals));
+        rows.add(row);
+        return row;
+    }
+
+    /** As {@link #addRow}, for the table of loads. */
+    Row addLoadRow(String what, List<Goal> goals) {
+        Row row = new Row(nodes, what, true, options.rounds, goals);
+        rows.add(row);
+        return row;
     }
 
     void log(String format, Object... values) {
@@ -41,37 +57,31 @@ record BenchmarkContext(
         return ProgressBar.of(log, unit);
     }
 
-    /** @param cpuUs processor time of the servers */
-    record Round(LoadResult result, double cpuUs) {}
-
     /** Runs a load on new connections. */
-    Round run(Cluster cluster, Load load, LoadOptions size, int connections) throws InterruptedException {
-        try (ConnectionPool pool = cluster.pool(connections);
-                Load.Prepared prepared = load.prepare(pool, size)) {
-            double cpuUs = cluster.cpuUs();
-            LoadResult result = prepared.run(progress("operations"));
-            return new Round(result, cluster.cpuUs() - cpuUs);
+    LoadResult run(Cluster cluster, Load load, LoadOptions size, int connections) throws InterruptedException {
+        try (ConnectionPool pool = cluster.pool(connections)) {
+            return load.run(pool, size, progress("operations"));
         }
     }
 
     /** Puts each key once. */
     void putKeys(Cluster cluster, long keys, int clients, int connections) throws InterruptedException {
         LoadOptions size = CompareOptions.load(clients, keys, keys, 0);
-        LoadResult result = run(cluster, UnaryLoad.allKeys(), size, connections).result();
+        LoadResult result = run(cluster, KeyedRequests.allKeys(), size, connections);
         if (result.failed() > 0) {
             throw new CommandException(cluster.product().name() + " rejected puts: " + result.errors());
         }
     }
 
     /** Creates a cluster, which is not started yet. */
-    Cluster cluster(Product product, int nodes) {
+    Cluster cluster(Product product) {
         return new Cluster(product, nodes, directory, tls);
     }
 
     /** Runs a step on a new cluster of each product, one after the other. The first product alternates with the turn. */
-    void onNewClusters(int turn, int nodes, Step step) throws InterruptedException {
+    void onNewClusters(int turn, Step step) throws InterruptedException {
         for (Product product : inTurn(turn, rollcall, etcd)) {
-            try (Cluster cluster = cluster(product, nodes)) {
+            try (Cluster cluster = cluster(product)) {
                 step.run(cluster);
             }
         }

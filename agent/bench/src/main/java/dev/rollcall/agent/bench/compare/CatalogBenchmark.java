@@ -1,5 +1,6 @@
 package dev.rollcall.agent.bench.compare;
 
+import dev.rollcall.agent.bench.compare.Datacenter.Agent;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.cli.http.HttpCall;
@@ -7,17 +8,21 @@ import dev.rollcall.registry.model.Instance;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.function.Consumer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /**
  * Measures filtered queries to an agent with many instances. Each filter is also measured in an equivalent form that
  * the index does not support, so that the agent scans all instances.
  */
-public final class CatalogBenchmark implements AutoCloseable {
+@Command(
+        name = "catalog",
+        description = "Measures filtered queries to an agent with many instances, with and without its index.",
+        footer = {"", "Example: rollcall bench catalog --instances 1000,10000"})
+public final class CatalogBenchmark extends ServersCommand {
+    private static final int MAX_INSTANCES = 1_000_000;
     private static final int INSTANCES_PER_SERVICE = 100;
     private static final int ZONES = 4;
     private static final int COLOURS = 500;
@@ -26,62 +31,67 @@ public final class CatalogBenchmark implements AutoCloseable {
     private static final Poll POLL = new Poll(120, 1);
     private static final double NANOS_PER_MS = 1e6;
     private static final String NO_INDEX = " or weight == 0";
-    private static final Map<String, String> FILTERS = new LinkedHashMap<>();
+    private static final List<Filter> FILTERS = List.of(
+            new Filter("one instance", "id == \"s1-i42\""),
+            new Filter("a service's instances in a zone", "service == s1 and zone == \"eu-1\""),
+            new Filter(
+                    "a zone, a tag and metadata",
+                    "zone == \"eu-3\" and tags contains \"c7\" and meta.version != \"3\""));
 
-    static {
-        FILTERS.put("one instance", "id == \"s1-i42\"");
-        FILTERS.put("a service's instances in a zone", "service == s1 and zone == \"eu-1\"");
-        FILTERS.put(
-                "a zone, a tag and metadata", "zone == \"eu-3\" and tags contains \"c7\" and meta.version != \"3\"");
-    }
-
-    private final Datacenter.Agent http;
-    private final Cluster agent;
-
-    public CatalogBenchmark(Path directory, Path launcher) {
-        agent = new Cluster(Product.rollcall(launcher), 1, directory, null);
-        http = new Datacenter.Agent(agent.member(0), agent.endpoints().get(0).port(), 0, 0);
-    }
-
-    /**
-     * Runs the queries with each number of instances.
-     *
-     * @param sizes numbers of instances, ascending
-     * @param log receives each step
-     * @return tables in Markdown
-     */
-    public String run(List<Integer> sizes, Consumer<String> log) throws IOException, InterruptedException {
-        StringBuilder queries = new StringBuilder("""
-            | instances | filter | found | index p50 ms | p99 ms | whole list p50 ms | p99 ms |
-            |---|---|---|---|---|---|---|
-            """);
-        String start = "";
-        agent.start();
-        int registered = 0;
-        for (int size : sizes) {
-            log.accept(size + " instances: registering");
-            register(agent, registered, size);
-            registered = size;
-            awaitInstances(size);
-            if (start.isEmpty()) {
-                start = measureIndexStart();
-            }
-            POLL.until(() -> indexed() == size, () -> "the index does not hold " + size + " instances");
-            for (String filter : FILTERS.values()) {
-                measure(path(filter), WARM_UP);
-                measure(path("(" + filter + ")" + NO_INDEX), WARM_UP);
-            }
-            for (Map.Entry<String, String> filter : FILTERS.entrySet()) {
-                log.accept(size + " instances: " + filter.getKey());
-                queries.append(row(size, filter.getKey(), filter.getValue()));
-            }
+    private record Filter(String name, String expression) {
+        String indexed() {
+            return path(expression);
         }
-        return start + "\n" + queries;
+
+        String scan() {
+            return path("(" + expression + ")" + NO_INDEX);
+        }
+    }
+
+    @Option(
+            names = "--instances",
+            paramLabel = "N",
+            split = ",",
+            hideParamSyntax = true,
+            description = "numbers of instances, ascending (default: 10000,100000)")
+    private List<Integer> instances = List.of(10_000, 100_000);
+
+    @Override
+    void validate() {
+        int before = 0;
+        for (int size : instances) {
+            refuseIf(size <= before || size > MAX_INSTANCES, "--instances: ascending numbers up to 1,000,000 expected");
+            before = size;
+        }
     }
 
     @Override
-    public void close() {
-        agent.close();
+    void run(Path launcher, Path directory) throws IOException, InterruptedException {
+        try (Cluster voter = new Cluster(launcher, 1, directory)) {
+            voter.start();
+            Agent agent = new Agent(voter.member(0), voter.endpoints().get(0).port(), 0, 0);
+            int registered = 0;
+            for (int size : instances) {
+                log(size + " instances: registering");
+                register(voter, registered, size);
+                awaitInstances(agent, size);
+                if (registered == 0) {
+                    measureIndexStart(agent);
+                    addLine("\n| instances | filter | found | index p50 ms | p99 ms | whole list p50 ms | p99 ms |");
+                    addLine("|---|---|---|---|---|---|---|");
+                }
+                registered = size;
+                POLL.until(() -> indexed(agent) == size, () -> "the index does not hold " + size + " instances");
+                for (Filter filter : FILTERS) {
+                    measure(agent, filter.indexed(), WARM_UP);
+                    measure(agent, filter.scan(), WARM_UP);
+                }
+                for (Filter filter : FILTERS) {
+                    log(size + " instances: " + filter.name());
+                    addRow(agent, size, filter);
+                }
+            }
+        }
     }
 
     /** Puts instances of the services {@code s0}, {@code s1} and so on. */
@@ -101,83 +111,61 @@ public final class CatalogBenchmark implements AutoCloseable {
     }
 
     /** Measures the first query, which makes the agent start its index. */
-    private String measureIndexStart() throws IOException, InterruptedException {
-        long pid = agent.member(0).pid();
+    private void measureIndexStart(Agent agent) throws IOException, InterruptedException {
+        long pid = agent.process().pid();
         double residentMb = ProcFiles.residentMb(pid);
         int threads = ProcFiles.threads(pid);
         long startNanos = System.nanoTime();
-        get(path("id == none"));
+        agent.json(path("id == none"));
         double firstMs = (System.nanoTime() - startNanos) / NANOS_PER_MS;
-        POLL.until(() -> catalog().getString("state").equals("running"), () -> "the index has not started");
-        return String.format(
-                Locale.ROOT,
-                """
-                | the index | |
-                |---|---|
-                | first query, ms | %.0f |
-                | start, ms | %.0f |
-                | more resident memory, MB | %.0f |
-                | more threads | %d |
-                """,
-                firstMs,
-                (System.nanoTime() - startNanos) / NANOS_PER_MS,
-                ProcFiles.residentMb(pid) - residentMb,
-                ProcFiles.threads(pid) - threads);
+        POLL.until(() -> catalog(agent).getString("state").equals("running"), () -> "the index has not started");
+        addLine("| the index | |\n|---|---|");
+        addLine("| first query, ms | %.0f |", firstMs);
+        addLine("| start, ms | %.0f |", (System.nanoTime() - startNanos) / NANOS_PER_MS);
+        addLine("| more resident memory, MB | %.0f |", ProcFiles.residentMb(pid) - residentMb);
+        addLine("| more threads | %d |", ProcFiles.threads(pid) - threads);
     }
 
-    private String row(int size, String name, String filter) throws IOException {
-        String indexed = path(filter);
-        String scan = path("(" + filter + ")" + NO_INDEX);
-        int found = get(indexed).getJsonArray("instances").size();
-        if (found != get(scan).getJsonArray("instances").size()) {
-            throw new CommandException("'" + filter + "' finds other instances without the index");
+    private void addRow(Agent agent, int size, Filter filter) throws IOException {
+        int found = agent.json(filter.indexed()).getJsonArray("instances").size();
+        if (found != agent.json(filter.scan()).getJsonArray("instances").size()) {
+            throw new CommandException("'" + filter.expression() + "' finds other instances without the index");
         }
-        Percentiles indexedMs = measure(indexed, QUERIES);
-        Percentiles scanMs = measure(scan, QUERIES);
-        return String.format(
-                Locale.ROOT,
-                "| %,d | %s | %d | %.2f | %.2f | %.2f | %.2f |%n",
-                size,
-                name,
-                found,
-                indexedMs.p50(),
-                indexedMs.p99(),
-                scanMs.p50(),
-                scanMs.p99());
+        Percentiles indexedMs = measure(agent, filter.indexed(), QUERIES);
+        Percentiles scanMs = measure(agent, filter.scan(), QUERIES);
+        addLine(
+                "| %,d | %s | %d | %.2f | %.2f | %.2f | %.2f |",
+                size, filter.name(), found, indexedMs.p50(), indexedMs.p99(), scanMs.p50(), scanMs.p99());
     }
 
     /** Returns the median and the 99th percentile of sequential queries, in milliseconds. */
-    private Percentiles measure(String path, int queries) throws IOException {
+    private static Percentiles measure(Agent agent, String path, int queries) throws IOException {
         double[] ms = new double[queries];
         for (int i = 0; i < queries; i++) {
             long startNanos = System.nanoTime();
-            get(path);
+            agent.json(path);
             ms[i] = (System.nanoTime() - startNanos) / NANOS_PER_MS;
         }
         return Percentiles.of(ms);
     }
 
-    private void awaitInstances(int size) throws IOException, InterruptedException {
+    private static void awaitInstances(Agent agent, int size) throws IOException, InterruptedException {
         String last = "/v1/services/s" + (size - 1) / INSTANCES_PER_SERVICE + "?all=true";
         POLL.until(
-                () -> get(last).getJsonArray("instances").size() == (size - 1) % INSTANCES_PER_SERVICE + 1,
+                () -> agent.json(last).getJsonArray("instances").size() == (size - 1) % INSTANCES_PER_SERVICE + 1,
                 () -> "the agent does not list " + size + " instances");
     }
 
-    private int indexed() throws IOException {
-        get(path("id == none"));
-        return catalog().getInteger("instances");
+    private static int indexed(Agent agent) throws IOException {
+        agent.json(path("id == none"));
+        return catalog(agent).getInteger("instances");
     }
 
-    private JsonObject catalog() throws IOException {
-        return get("/v1/agent").getJsonObject("catalog");
+    private static JsonObject catalog(Agent agent) throws IOException {
+        return agent.json("/v1/agent").getJsonObject("catalog");
     }
 
     private static String path(String filter) {
         return "/v1/instances?filter=" + HttpCall.escape(filter);
-    }
-
-    private JsonObject get(String path) throws IOException {
-        return new JsonObject(http.get(path).body());
     }
 }

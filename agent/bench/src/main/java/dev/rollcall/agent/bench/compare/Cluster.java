@@ -64,6 +64,11 @@ final class Cluster implements AutoCloseable {
         }
     }
 
+    /** Creates voters of Rollcall without TLS. */
+    Cluster(Path launcher, int nodes, Path parent) {
+        this(Product.rollcall(launcher), nodes, parent, null);
+    }
+
     private static String url(int port, boolean tls) {
         return tls ? "https://127.0.0.1:" + port : Ports.url(port);
     }
@@ -72,28 +77,14 @@ final class Cluster implements AutoCloseable {
         return "n" + member;
     }
 
-    /** Starts all members and waits until each serves linearizable reads. */
+    /** Starts the members that do not run, and waits until each member serves linearizable reads. */
     void start() throws InterruptedException {
-        members.forEach(ServerProcess::start);
-        awaitReady();
-    }
-
-    /** Restarts the members that have ended, and waits until each member serves linearizable reads. */
-    void restartEnded() throws InterruptedException {
-        members.stream().filter(member -> member.exit() != null).forEach(ServerProcess::start);
-        awaitReady();
-    }
-
-    private void awaitReady() throws InterruptedException {
+        members.stream().filter(member -> !member.isAlive()).forEach(ServerProcess::start);
         for (int i = 0; i < size(); i++) {
-            awaitReady(i);
+            int member = i;
+            ServerProcess process = members.get(i);
+            READY.until(() -> isReady(member), () -> product + " is not ready:\n" + process.tail());
         }
-    }
-
-    /** Waits until a member serves linearizable reads. */
-    void awaitReady(int member) throws InterruptedException {
-        ServerProcess process = members.get(member);
-        READY.until(() -> isReady(member), () -> product.name() + " is not ready:\n" + process.tail());
     }
 
     private boolean isReady(int member) throws InterruptedException {
@@ -150,7 +141,7 @@ final class Cluster implements AutoCloseable {
 
     /** Opens connections that are spread over all members. */
     ConnectionPool pool(int connections) {
-        return ConnectionPool.connect(client, endpoints, connections);
+        return new ConnectionPool(client, endpoints, connections, this::cpuUs);
     }
 
     /** Waits for a leader and returns its position. */
@@ -172,7 +163,7 @@ final class Cluster implements AutoCloseable {
             throws InterruptedException {
         GrpcChannel channel = connect(member);
         try {
-            return Calls.call(channel, method, request, parser);
+            return Calls.await(Calls.start(channel, method, request, parser));
         } finally {
             channel.close();
         }

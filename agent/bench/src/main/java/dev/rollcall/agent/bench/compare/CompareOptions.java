@@ -7,7 +7,7 @@ import java.util.List;
 import picocli.CommandLine.Option;
 
 /** Options of {@code rollcall bench compare}. */
-public final class CompareOptions {
+final class CompareOptions {
     private static final int KEY_BYTES = 8;
     static final int VALUE_BYTES = 256;
 
@@ -93,36 +93,7 @@ public final class CompareOptions {
         return possible && (load || !tls) && (only.isEmpty() || only.stream().anyMatch(name -> matches(row, name)));
     }
 
-    private static boolean matches(String row, String name) {
+    static boolean matches(String row, String name) {
         return row.equals(name) || row.startsWith(name + "-");
-    }
-
-    /** Throws an {@link IllegalArgumentException} that names the first invalid option. */
-    public void validate() {
-        for (int size : nodes) {
-            require(size >= 1 && size <= 7, "--nodes: 1 to 7 expected, not " + size);
-        }
-        List<String> names = Comparison.rowNames();
-        for (String name : only) {
-            require(
-                    names.stream().anyMatch(row -> matches(row, name)),
-                    "--only: there is no row '" + name + "', only " + String.join(", ", names));
-        }
-        require(
-                nodes.stream().anyMatch(size -> names.stream().anyMatch(row -> isMeasured(row, size))),
-                "--only: " + String.join(", ", only) + " is not measured with these --nodes");
-        require(rounds >= 1, "--rounds: 1 or more expected, not " + rounds);
-        require(warmUp >= 0, "--warm-up: 0 or more expected, not " + warmUp);
-        require(keySpace >= 1_000 && keySpace <= 9_999_999, "--key-space: 1000 to 9999999 expected, not " + keySpace);
-        require(scale > 0 && scale <= 1_000, "--scale: above 0 and up to 1000 expected, not " + scale);
-        require(trials >= 1, "--trials: 1 or more expected, not " + trials);
-        require(keys >= 1 && keys <= 9_999_999, "--keys: 1 to 9999999 expected, not " + keys);
-        require(leases >= 1 && leases <= 1_000_000, "--leases: 1 to 1000000 expected, not " + leases);
-    }
-
-    private static void require(boolean valid, String error) {
-        if (!valid) {
-            throw new IllegalArgumentException(error);
-        }
     }
 }

@@ -1,31 +1,35 @@
 package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.tls.TlsCredentials;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
+import java.util.function.IntFunction;
 
 /** Compares Rollcall with etcd. A benchmark that fails does not prevent the others. */
-public final class Comparison {
+final class Comparison {
     /** Ctrl-C reaches all processes of a terminal: servers may have ended before this process gets the signal. */
     private static final int SIGNAL_MS = 200;
 
     private static final List<Kind> OF_EACH_SIZE = List.of(
-            new Kind(ColdBenchmark.NAME, ColdBenchmark::new),
-            new Kind(LeaseExpiryBenchmark.NAME, LeaseExpiryBenchmark::new),
-            new Kind(FailoverBenchmark.KILLED, (context, nodes) -> new FailoverBenchmark(context, nodes, false)),
-            new Kind(FailoverBenchmark.SILENT, (context, nodes) -> new FailoverBenchmark(context, nodes, true)),
-            new Kind(RegistrationBenchmark.NAME, RegistrationBenchmark::new));
+            new Kind(ColdBenchmark.NAME, new ColdBenchmark()),
+            new Kind(LeaseExpiryBenchmark.NAME, new LeaseExpiryBenchmark()),
+            new Kind(FailoverBenchmark.KILLED, new FailoverBenchmark(false)),
+            new Kind(FailoverBenchmark.SILENT, new FailoverBenchmark(true)),
+            new Kind(RegistrationBenchmark.NAME, context -> new RegistrationBenchmark().run(context)));
     private static final List<Kind> OF_ONE_VOTER = List.of(
-            new Kind(StartupBenchmark.NAME, (context, nodes) -> new StartupBenchmark(context)),
-            new Kind(IdleMemoryBenchmark.NAME, (context, nodes) -> new IdleMemoryBenchmark(context)),
-            new Kind(RestartBenchmark.NAME, (context, nodes) -> new RestartBenchmark(context)));
+            new Kind(StartupBenchmark.NAME, new StartupBenchmark()),
+            new Kind(IdleMemoryBenchmark.NAME, new IdleMemoryBenchmark()),
+            new Kind(RestartBenchmark.NAME, new RestartBenchmark()));
 
-    private record Kind(String name, BiFunction<BenchmarkContext, Integer, Benchmark> factory) {}
+    private record Kind(String name, Benchmark benchmark) {}
+
+    /** A benchmark with one cluster size. */
+    record Run(Benchmark benchmark, int nodes) {}
 
     private Comparison() {}
 
@@ -44,58 +48,64 @@ public final class Comparison {
      * @param directory for data and logs
      * @param log for the result of each round
      */
-    public static Report run(CompareOptions options, Path launcher, Path directory, PrintWriter log)
+    static Report run(CompareOptions options, Path launcher, Path directory, PrintWriter log)
             throws IOException, InterruptedException {
         Encryption tls = options.tls ? Encryption.create(directory) : null;
         List<String> flags = tls == null ? List.of() : tls.flags();
         Product rollcall = Product.rollcall(launcher).with(flags);
         Product etcd = Product.etcd(options.etcd).with(flags);
         List<String> environment = Machine.describe(directory, rollcall, etcd);
-        var context = new BenchmarkContext(options, rollcall, etcd, directory, tls == null ? null : tls.client(), log);
-        return run(benchmarks(context), options, environment, log);
+        TlsCredentials client = tls == null ? null : tls.client();
+        return run(
+                plan(options),
+                options,
+                environment,
+                nodes -> new BenchmarkContext(
+                        options, rollcall, etcd, directory, client, log, nodes, new ArrayList<>()));
     }
 
-    private static List<Benchmark> benchmarks(BenchmarkContext context) {
-        CompareOptions options = context.options();
-        List<Benchmark> benchmarks = new ArrayList<>();
+    private static List<Run> plan(CompareOptions options) {
+        List<Run> runs = new ArrayList<>();
         for (int nodes : options.nodes) {
             if (LoadCase.ALL.stream().anyMatch(load -> options.isMeasured(load.name(), nodes))) {
-                benchmarks.add(new LoadBenchmark(context, nodes));
+                runs.add(new Run(context -> new LoadBenchmark(context).run(), nodes));
             }
         }
-        for (int nodes : options.nodes) {
-            benchmarks.addAll(selected(OF_EACH_SIZE, context, nodes));
-        }
-        benchmarks.addAll(selected(OF_ONE_VOTER, context, 1));
-        return benchmarks;
+        options.nodes.forEach(nodes -> runs.addAll(selected(OF_EACH_SIZE, options, nodes)));
+        runs.addAll(selected(OF_ONE_VOTER, options, 1));
+        return runs;
     }
 
-    private static List<Benchmark> selected(List<Kind> kinds, BenchmarkContext context, int nodes) {
+    private static List<Run> selected(List<Kind> kinds, CompareOptions options, int nodes) {
         return kinds.stream()
-                .filter(kind -> context.options().isMeasured(kind.name(), nodes))
-                .map(kind -> kind.factory().apply(context, nodes))
+                .filter(kind -> options.isMeasured(kind.name(), nodes))
+                .map(kind -> new Run(kind.benchmark(), nodes))
                 .toList();
     }
 
     /** Runs benchmarks in order; an interruption ends them. The report has the rows measured so far. */
-    static Report run(List<Benchmark> benchmarks, CompareOptions options, List<String> environment, PrintWriter log) {
+    static Report run(
+            List<Run> runs, CompareOptions options, List<String> environment, IntFunction<BenchmarkContext> contexts) {
         List<Row> rows = new ArrayList<>();
-        for (Benchmark benchmark : benchmarks) {
+        for (Run run : runs) {
+            BenchmarkContext context = contexts.apply(run.nodes());
             try {
                 try {
-                    benchmark.run();
-                    rows.addAll(benchmark.rows(null));
+                    run.benchmark().run(context);
+                    rows.addAll(context.rows());
                 } catch (RuntimeException e) {
                     awaitSignal();
-                    log.println("failed: " + e.getMessage());
-                    rows.addAll(benchmark.rows(reason(e)));
+                    context.log().println("failed: " + e.getMessage());
+                    context.rows().forEach(row -> row.fail(reason(e)));
+                    rows.addAll(context.rows());
                     if (rows.stream().allMatch(row -> row.figures().isEmpty())) {
                         // The products do not run on this machine.
                         break;
                     }
                 }
             } catch (InterruptedException e) {
-                rows.addAll(benchmark.rows("interrupted"));
+                context.rows().forEach(row -> row.fail("interrupted"));
+                rows.addAll(context.rows());
                 return new Report(options, environment, rows, true);
             }
         }

@@ -5,6 +5,7 @@ import dev.rollcall.agent.bench.compare.Datacenter.Response;
 import dev.rollcall.agent.bench.load.DnsLoad;
 import dev.rollcall.agent.bench.load.HttpLoad;
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.client.wire.Daemons;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -86,8 +87,7 @@ public final class ConsulBenchmark {
         List<List<Map<Row, Double>>> results = List.of(new ArrayList<>(), new ArrayList<>());
         for (int round = 1; round <= options.rounds(); round++) {
             for (int i = 0; i < products.size(); i++) {
-                log.accept("round " + round + " of " + options.rounds() + ": "
-                        + products.get(i).name());
+                log.accept("round " + round + " of " + options.rounds() + ": " + products.get(i));
                 results.get(i).add(measure(products.get(i)));
             }
         }
@@ -172,9 +172,7 @@ public final class ConsulBenchmark {
             }
             return System.nanoTime();
         });
-        Thread query = new Thread(seenNanos, "blocking-query");
-        query.setDaemon(true);
-        query.start();
+        Daemons.thread("blocking-query", seenNanos).start();
         Thread.sleep(QUERY_LEAD_MS);
         long sentNanos = System.nanoTime();
         agents.first().put("/v1/agent/check/" + report + "/service:i0", "");

@@ -3,6 +3,7 @@ package dev.rollcall.agent.bench.compare;
 import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.agent.client.Endpoint;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -40,6 +41,10 @@ final class Datacenter implements AutoCloseable {
 
         Response get(String path) throws IOException {
             return request(path, null);
+        }
+
+        JsonObject json(String path) throws IOException {
+            return new JsonObject(get(path).body());
         }
 
         void put(String path, String body) throws IOException {

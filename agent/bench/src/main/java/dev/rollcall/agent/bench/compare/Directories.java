@@ -10,11 +10,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Temporary directories for the data and logs of servers, and the location of this program. */
-public final class Directories {
+final class Directories {
     private Directories() {}
 
     /** Creates a directory with a new name. */
-    public static Path create(Path parent, String prefix) {
+    static Path create(Path parent, String prefix) {
         try {
             return Files.createTempDirectory(parent, prefix);
         } catch (IOException e) {
@@ -23,7 +23,7 @@ public final class Directories {
     }
 
     /** Deletes a directory with its contents, if it exists. */
-    public static void delete(Path directory) {
+    static void delete(Path directory) {
         try {
             PrivateFiles.deleteTree(directory);
         } catch (IOException | UncheckedIOException e) {
@@ -32,7 +32,7 @@ public final class Directories {
     }
 
     /** The jar that holds the benchmarks. */
-    public static Path ownJar() {
+    static Path ownJar() {
         URL jar = Directories.class.getProtectionDomain().getCodeSource().getLocation();
         return Path.of(URI.create(jar.toString()));
     }

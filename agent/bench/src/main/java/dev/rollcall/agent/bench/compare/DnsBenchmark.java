@@ -9,16 +9,18 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** Compares Rollcall's DNS server with unbound: both have the same records and get the same queries in turn, for some seconds. */
-public record DnsBenchmark(Path directory, Path launcher, Path unbound, int rounds, double seconds) {
+@Command(
+        name = "dns",
+        description = "Compares DNS over UDP with unbound: starts both with the same records and queries them in turn."
+                + " Prints medians.",
+        footer = {"", "Example: rollcall bench dns --rounds 5 --seconds 5"})
+public final class DnsBenchmark extends ServersCommand {
     private static final String NAME = "orders.service.rollcall.";
     private static final int ENDPOINTS = 5;
     private static final double WARM_UP_S = 5;
@@ -28,63 +30,65 @@ public record DnsBenchmark(Path directory, Path launcher, Path unbound, int roun
 
     private record Server(String name, ServerProcess process, int port) {}
 
-    /**
-     * Runs the comparison.
-     *
-     * @param log receives each step
-     * @return a table in Markdown
-     */
-    public String run(Consumer<String> log) throws IOException, InterruptedException {
+    @Option(names = "--unbound", paramLabel = "PATH", description = "unbound's executable (default: ${DEFAULT-VALUE})")
+    private Path unbound = Path.of("unbound");
+
+    @Option(names = "--rounds", paramLabel = "N", description = "rounds of each load (default: ${DEFAULT-VALUE})")
+    private int rounds = 5;
+
+    @Option(names = "--seconds", paramLabel = "N", description = "duration of a round (default: ${DEFAULT-VALUE})")
+    private int seconds = 5;
+
+    @Override
+    void validate() {
+        refuseIf(rounds < 1 || seconds < 1, "--rounds and --seconds: 1 or more expected");
+    }
+
+    @Override
+    void run(Path launcher, Path directory) throws IOException, InterruptedException {
         List<Integer> ports = Ports.free(4);
-        try (ServerProcess rollcall = new ServerProcess(agent(ports), directory.resolve("rollcall.log"));
-                ServerProcess unbound = new ServerProcess(unbound(ports.get(3)), directory.resolve("unbound.log"))) {
+        try (ServerProcess rollcall =
+                        new ServerProcess(agent(launcher, directory, ports), directory.resolve("rollcall.log"));
+                ServerProcess rival =
+                        new ServerProcess(unbound(directory, ports.get(3)), directory.resolve("unbound.log"))) {
             rollcall.start();
-            unbound.start();
-            List<Server> servers = List.of(
-                    new Server("Rollcall", rollcall, ports.get(2)), new Server("unbound", unbound, ports.get(3)));
+            rival.start();
+            List<Server> servers =
+                    List.of(new Server("Rollcall", rollcall, ports.get(2)), new Server("unbound", rival, ports.get(3)));
             Datacenter.Agent agent = new Datacenter.Agent(rollcall, ports.get(0), ports.get(2), ports.get(1));
             for (int i = 1; i <= ENDPOINTS; i++) {
                 agent.await("/resolve?name=orders", "127.0.0." + i);
             }
-            StringBuilder table = new StringBuilder("""
-                | queries in flight | type | | Rollcall | unbound |
-                |---|---|---|---|---|
-                """);
+            addLine("| queries in flight | type | | Rollcall | unbound |\n|---|---|---|---|---|");
             for (Server server : servers) {
                 measure(server, DnsRecordType.A, 64, WARM_UP_S);
                 measure(server, DnsRecordType.SRV, 64, WARM_UP_S);
             }
             for (int inFlight : new int[] {1, 64}) {
                 for (DnsRecordType type : List.of(DnsRecordType.A, DnsRecordType.SRV)) {
-                    log.accept(inFlight + " in flight, " + type.name());
-                    table.append(rows(servers, type, inFlight));
+                    log(inFlight + " in flight, " + type.name());
+                    addRows(servers.get(0), servers.get(1), type, inFlight);
                 }
             }
-            return table.toString();
         }
     }
 
-    private String rows(List<Server> servers, DnsRecordType type, int inFlight) throws InterruptedException {
-        Map<String, List<Round>> results = new LinkedHashMap<>();
+    private void addRows(Server rollcall, Server rival, DnsRecordType type, int inFlight) throws InterruptedException {
+        List<Round> ours = new ArrayList<>();
+        List<Round> theirs = new ArrayList<>();
         for (int round = 0; round < rounds; round++) {
-            for (Server server : servers) {
-                results.computeIfAbsent(server.name(), name -> new ArrayList<>())
-                        .add(measure(server, type, inFlight, seconds));
-            }
+            ours.add(measure(rollcall, type, inFlight, seconds));
+            theirs.add(measure(rival, type, inFlight, seconds));
         }
         String head = "| " + inFlight + " | " + type.name() + " | ";
-        return row(head + "queries/s", "%,.0f", results, Round::perSecond)
-                + row(head + "p50 ms", "%.3f", results, Round::p50Ms)
-                + row(head + "p99 ms", "%.3f", results, Round::p99Ms)
-                + row(head + "server CPU us/query", "%.1f", results, Round::cpuUs);
+        addLine(head + "queries/s | %,.0f | %,.0f |", median(ours, Round::perSecond), median(theirs, Round::perSecond));
+        addLine(head + "p50 ms | %.3f | %.3f |", median(ours, Round::p50Ms), median(theirs, Round::p50Ms));
+        addLine(head + "p99 ms | %.3f | %.3f |", median(ours, Round::p99Ms), median(theirs, Round::p99Ms));
+        addLine(head + "server CPU us/query | %.1f | %.1f |", median(ours, Round::cpuUs), median(theirs, Round::cpuUs));
     }
 
-    private static String row(
-            String head, String format, Map<String, List<Round>> results, Function<Round, Double> figure) {
-        return results.values().stream()
-                .map(measured -> Figure.median(measured.stream().map(figure).toList()))
-                .map(median -> " | " + String.format(Locale.ROOT, format, median))
-                .collect(Collectors.joining("", head, " |\n"));
+    private static double median(List<Round> measured, Function<Round, Double> figure) {
+        return Figure.median(measured.stream().map(figure).toList());
     }
 
     private static Round measure(Server server, DnsRecordType type, int inFlight, double seconds)
@@ -104,7 +108,7 @@ public record DnsBenchmark(Path directory, Path launcher, Path unbound, int roun
         }
     }
 
-    private List<String> agent(List<Integer> ports) throws IOException {
+    private static List<String> agent(Path launcher, Path directory, List<Integer> ports) throws IOException {
         StringBuilder services = new StringBuilder("services:\n");
         for (int i = 1; i <= ENDPOINTS; i++) {
             // The health check connects to the agent's client port, so that it passes.
@@ -123,7 +127,7 @@ public record DnsBenchmark(Path directory, Path launcher, Path unbound, int roun
                 "--services-file=" + file);
     }
 
-    private List<String> unbound(int port) throws IOException {
+    private List<String> unbound(Path directory, int port) throws IOException {
         StringBuilder data = new StringBuilder();
         for (int i = 1; i <= ENDPOINTS; i++) {
             data.append("""

@@ -1,10 +1,8 @@
 package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.bench.load.Calls;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.storage.api.PutRequest;
-import dev.rollcall.storage.api.PutResponse;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.http.HttpClient;
@@ -121,7 +119,7 @@ public final class EnvoyBenchmark implements AutoCloseable {
         String address = ADDRESSES.get(change++ % ADDRESSES.size());
         PutRequest put =
                 InstanceRecords.put(InstanceRecords.instance("web", "web-1", 0).address(address, servicePort));
-        Calls.call(writer, EtcdMethod.PUT, put, PutResponse.parser());
+        Calls.await(Calls.put(writer, put));
         return address;
     }
 

@@ -2,11 +2,9 @@ package dev.rollcall.agent.bench.compare;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.bench.load.Calls;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.storage.api.PutRequest;
-import dev.rollcall.storage.api.PutResponse;
 import dev.rollcall.storage.api.StatusResponse;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,13 +12,12 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Time from the loss of the leader until another member acknowledges a put that began after it. The leader is killed, or paused: its
  * connections then stay open without a response, as if the network of its machine had failed.
  */
-final class FailoverBenchmark implements Benchmark {
+record FailoverBenchmark(boolean silent) implements Benchmark {
     static final String KILLED = "leader-killed";
     static final String SILENT = "leader-silent";
 
@@ -37,50 +34,28 @@ final class FailoverBenchmark implements Benchmark {
             .setValue(ByteString.copyFrom(new byte[CompareOptions.VALUE_BYTES]))
             .build();
 
-    private final BenchmarkContext context;
-    private final int nodes;
-    private final boolean silent;
-    private final Samples samples;
-
-    FailoverBenchmark(BenchmarkContext context, int nodes, boolean silent) {
-        this.context = context;
-        this.nodes = nodes;
-        this.silent = silent;
-        this.samples =
-                new Samples().remark("medians of " + context.options().trials + " trials; default timeouts on both");
-    }
-
     @Override
-    public void run() throws InterruptedException {
-        try (Cluster rollcall = context.cluster(context.rollcall(), nodes);
-                Cluster etcd = context.cluster(context.etcd(), nodes)) {
+    public void run(BenchmarkContext context) throws InterruptedException {
+        int trials = context.options().trials;
+        String what = (silent ? "leader's machine silent" : "kill -9 of the leader") + " to next acknowledged put";
+        Row row = context.addRow(what, trials, Goal.atMost(Metric.TIME_MS, silent ? 1 : 0.4));
+        row.remarks.add("medians of " + trials + " trials; default timeouts on both");
+        try (Cluster rollcall = context.cluster(context.rollcall());
+                Cluster etcd = context.cluster(context.etcd())) {
             rollcall.start();
             etcd.start();
-            for (int trial = 1; trial <= context.options().trials; trial++) {
+            for (int trial = 1; trial <= trials; trial++) {
                 int number = trial;
                 BenchmarkContext.onBoth(trial, rollcall, etcd, cluster -> {
-                    POLL.until(() -> isHealthy(cluster), () -> cluster.product().name() + " has not recovered");
+                    POLL.until(() -> isHealthy(cluster), () -> cluster.product() + " has not recovered");
                     double ms = measure(cluster) / NANOS_PER_MS;
-                    samples.add(cluster.product(), Metric.TIME_MS, ms);
+                    row.add(cluster.product(), Metric.TIME_MS, ms);
                     context.log(
                             "trial %d, %d node(s), %s, %-8s  next write after %,.0f ms",
-                            number,
-                            nodes,
-                            silent ? SILENT : KILLED,
-                            cluster.product().name(),
-                            ms);
+                            number, context.nodes(), silent ? SILENT : KILLED, cluster.product(), ms);
                 });
             }
         }
-    }
-
-    @Override
-    public List<Row> rows(@Nullable String failure) {
-        String what = silent
-                ? "leader's machine silent to next acknowledged put"
-                : "kill -9 of the leader to next acknowledged put";
-        List<Goal> goals = List.of(Goal.atMost(Metric.TIME_MS, silent ? 1 : 0.4));
-        return List.of(samples.row(nodes, what, goals, context.options().trials, failure));
     }
 
     /** Stops the leader, measures the time without a successful put in nanoseconds, and brings the leader back. */
@@ -119,16 +94,15 @@ final class FailoverBenchmark implements Benchmark {
             leader.resume();
         } else {
             leader.awaitExit();
-            leader.start();
-            cluster.awaitReady(position);
+            cluster.start();
         }
         return downNanos;
     }
 
     private static void put(GrpcChannel channel, BlockingQueue<long[]> acknowledged) {
         long startNanos = System.nanoTime();
-        var unused = Calls.start(channel, EtcdMethod.PUT, PUT, PutResponse.parser())
-                .thenRun(() -> acknowledged.add(new long[] {startNanos, System.nanoTime()}));
+        var unused =
+                Calls.put(channel, PUT).thenRun(() -> acknowledged.add(new long[] {startNanos, System.nanoTime()}));
     }
 
     /** Returns when the first put was acknowledged that started after {@code sinceNanos}. */
@@ -137,8 +111,7 @@ final class FailoverBenchmark implements Benchmark {
         while (true) {
             long[] put = acknowledged.poll(TIMEOUT_S, TimeUnit.SECONDS);
             if (put == null) {
-                throw new CommandException(
-                        cluster.product().name() + " has not acknowledged a put for " + TIMEOUT_S + " s");
+                throw new CommandException(cluster.product() + " has not acknowledged a put for " + TIMEOUT_S + " s");
             }
             if (put[0] >= sinceNanos) {
                 return put[1];

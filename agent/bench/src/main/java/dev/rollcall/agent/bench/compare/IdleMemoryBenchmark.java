@@ -2,7 +2,6 @@ package dev.rollcall.agent.bench.compare;
 
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** Resident memory of idle processes: a single voter, and a Rollcall agent in the client role. */
 final class IdleMemoryBenchmark implements Benchmark {
@@ -12,44 +11,26 @@ final class IdleMemoryBenchmark implements Benchmark {
     private static final double CLIENT_MB = 90;
     private static final int IDLE_S = 15;
 
-    private final BenchmarkContext context;
-    private final Samples voters = new Samples().remark(IDLE_S + " s after the start");
-    private final Samples clients = new Samples();
-    private boolean clientMeasured;
-
-    IdleMemoryBenchmark(BenchmarkContext context) {
-        this.context = context;
-    }
-
     @Override
-    public void run() throws InterruptedException {
-        context.onNewClusters(0, 1, cluster -> {
+    public void run(BenchmarkContext context) throws InterruptedException {
+        Row voters = context.addRow("resident memory idle, voter", 1, Goal.absolute(Metric.MEMORY, VOTER_MB));
+        voters.remarks.add(IDLE_S + " s after the start");
+        Row clients = context.addRow("resident memory idle, client role", 1, Goal.absolute(Metric.MEMORY, CLIENT_MB));
+        context.onNewClusters(0, cluster -> {
             cluster.start();
             if (cluster.product().isRollcall()) {
-                measureClient(cluster);
+                clients.add(context.rollcall(), Metric.MEMORY, clientMb(cluster));
+                // etcd has no such role, so the row is complete without its figure.
+                clients.add(context.etcd(), Metric.MEMORY, Double.NaN);
             } else {
                 TimeUnit.SECONDS.sleep(IDLE_S);
             }
             voters.add(cluster.product(), Metric.MEMORY, cluster.residentMb());
-            context.log("%s, %-8s  voter %.0f MB", NAME, cluster.product().name(), cluster.residentMb());
+            context.log("%s, %-8s  voter %.0f MB", NAME, cluster.product(), cluster.residentMb());
         });
     }
 
-    @Override
-    public List<Row> rows(@Nullable String failure) {
-        return List.of(
-                voters.row(
-                        1, "resident memory idle, voter", List.of(Goal.absolute(Metric.MEMORY, VOTER_MB)), 1, failure),
-                // etcd has no such role, so that its samples are always missing.
-                clients.row(
-                        1,
-                        "resident memory idle, client role",
-                        List.of(Goal.absolute(Metric.MEMORY, CLIENT_MB)),
-                        1,
-                        clientMeasured ? null : failure));
-    }
-
-    private void measureClient(Cluster upstream) throws InterruptedException {
+    private static double clientMb(Cluster upstream) throws InterruptedException {
         int port = Ports.free(1).get(0);
         List<String> command = upstream.product()
                 .command(List.of(
@@ -62,8 +43,7 @@ final class IdleMemoryBenchmark implements Benchmark {
             new Datacenter.Agent(client, port, 0, 0).await("/livez", "");
             TimeUnit.SECONDS.sleep(IDLE_S);
             client.requireAlive();
-            clients.add(upstream.product(), Metric.MEMORY, ProcFiles.residentMb(client.pid()));
-            clientMeasured = true;
+            return ProcFiles.residentMb(client.pid());
         }
     }
 }

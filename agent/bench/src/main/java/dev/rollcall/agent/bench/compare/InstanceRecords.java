@@ -2,13 +2,11 @@ package dev.rollcall.agent.bench.compare;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.bench.load.Calls;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.storage.api.PutRequest;
-import dev.rollcall.storage.api.PutResponse;
 import java.util.Map;
 import java.util.function.IntFunction;
 
@@ -38,8 +36,7 @@ final class InstanceRecords {
 
     static void putAll(GrpcChannel writer, int count, IntFunction<Instance.Builder> instances)
             throws InterruptedException {
-        var unused = Calls.all(
-                count, i -> Calls.start(writer, EtcdMethod.PUT, put(instances.apply(i)), PutResponse.parser()));
+        var unused = Calls.all(count, i -> Calls.put(writer, put(instances.apply(i))));
     }
 
     /** Writes a change to the only instance of a service, and waits for the response. */
@@ -47,6 +44,6 @@ final class InstanceRecords {
         // xDS has no metadata, and Consul's API no zone.
         String number = CHANGE + change + "x";
         PutRequest put = put(instance(service, service + "-1", 1).zone(number).meta(Map.of("change", number)));
-        Calls.call(writer, EtcdMethod.PUT, put, PutResponse.parser());
+        Calls.await(Calls.put(writer, put));
     }
 }

@@ -1,12 +1,9 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.bench.compare.BenchmarkContext.Round;
 import dev.rollcall.agent.bench.load.LoadOptions;
 import dev.rollcall.agent.bench.load.LoadResult;
 import dev.rollcall.agent.cli.CommandException;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * All selected loads on both products in turn. Both clusters run all the time, as a restarted one would first elect a leader. A load
  * that fails is not repeated; members that have ended are restarted for the other loads.
  */
-final class LoadBenchmark implements Benchmark {
+final class LoadBenchmark {
     private static final int PUT_CLIENTS = 256;
     private static final int PUT_CONNECTIONS = 32;
     private static final int MAX_PUT_ATTEMPTS = 4;
@@ -24,29 +21,25 @@ final class LoadBenchmark implements Benchmark {
     private static final int WARM_UP_SEED = 1_000;
 
     private final BenchmarkContext context;
-    private final int nodes;
-    private final Map<LoadCase, Samples> samples = new LinkedHashMap<>();
-    private final Map<LoadCase, String> failures = new LinkedHashMap<>();
+    private final Map<LoadCase, Row> rows = new LinkedHashMap<>();
 
-    LoadBenchmark(BenchmarkContext context, int nodes) {
+    LoadBenchmark(BenchmarkContext context) {
         this.context = context;
-        this.nodes = nodes;
         LoadCase.ALL.stream()
-                .filter(load -> context.options().isMeasured(load.name(), nodes))
-                .forEach(load -> samples.put(load, new Samples()));
+                .filter(load -> context.options().isMeasured(load.name(), context.nodes()))
+                .forEach(load -> rows.put(load, context.addLoadRow(load.what(), load.goals())));
     }
 
-    @Override
-    public void run() throws InterruptedException {
-        try (Cluster rollcall = context.cluster(context.rollcall(), nodes);
-                Cluster etcd = context.cluster(context.etcd(), nodes)) {
+    void run() throws InterruptedException {
+        try (Cluster rollcall = context.cluster(context.rollcall());
+                Cluster etcd = context.cluster(context.etcd())) {
             rollcall.start();
             etcd.start();
             BenchmarkContext.onBoth(0, rollcall, etcd, this::warmUp);
             for (int round = 1; round <= context.options().rounds; round++) {
                 int number = round;
                 int turn = round;
-                for (Map.Entry<LoadCase, Samples> load : samples.entrySet()) {
+                for (Map.Entry<LoadCase, Row> load : rows.entrySet()) {
                     BenchmarkContext.onBoth(
                             turn++,
                             rollcall,
@@ -57,19 +50,15 @@ final class LoadBenchmark implements Benchmark {
         }
     }
 
-    @Override
-    public List<Row> rows(@Nullable String failure) {
-        List<Row> rows = new ArrayList<>();
-        samples.forEach((load, measured) -> rows.add(measured.loadRow(
-                nodes, load.what(), load.goals(), context.options().rounds, failures.getOrDefault(load, failure))));
-        return rows;
-    }
-
-    private void measure(LoadCase load, Samples to, int round, Cluster cluster) throws InterruptedException {
-        if (!failures.containsKey(load)) {
-            String failure = attempt(load.name(), cluster, on -> record(load, to, round, on));
+    private void measure(LoadCase load, Row to, int round, Cluster cluster) throws InterruptedException {
+        if (to.failure() == null) {
+            LoadOptions size = load.options(context.options().scale, context.options().keySpace, round);
+            String failure = attempt(load.name(), cluster, on -> {
+                LoadResult result = context.run(on, load.load(), size, load.connections());
+                record(context, load.name(), to, round, on, result);
+            });
             if (failure != null) {
-                failures.put(load, failure);
+                to.fail(failure);
             }
         }
     }
@@ -83,23 +72,23 @@ final class LoadBenchmark implements Benchmark {
         } catch (RuntimeException e) {
             Comparison.awaitSignal();
             String ended = cluster.endedMembers();
-            String failure = cluster.product().name() + ": " + (ended.isEmpty() ? Comparison.reason(e) : ended);
-            context.log("%d node(s), %s failed, %s", nodes, what, failure);
-            cluster.restartEnded();
+            String failure = cluster.product() + ": " + (ended.isEmpty() ? Comparison.reason(e) : ended);
+            context.log("%d node(s), %s failed, %s", context.nodes(), what, failure);
+            cluster.start();
             return failure;
         }
     }
 
     /** Puts all keys, then runs a share of each load, then each load as it will be measured: the JIT compiler adapts to the load. */
     private void warmUp(Cluster cluster) throws InterruptedException {
-        String product = cluster.product().name();
+        Product product = cluster.product();
         long keys = context.options().keySpace;
-        context.log("%s, %d node(s): putting %,d keys", product, nodes, keys);
+        context.log("%s, %d node(s): putting %,d keys", product, context.nodes(), keys);
         putKeys(cluster, keys);
         long rest = Math.max(0, context.options().warmUp - keys);
-        long share = (rest + samples.size() - 1) / samples.size();
-        context.log("%s, %d node(s): %,d operations to warm up", product, nodes, rest);
-        for (LoadCase load : samples.keySet()) {
+        long share = (rest + rows.size() - 1) / rows.size();
+        context.log("%s, %d node(s): %,d operations to warm up", product, context.nodes(), rest);
+        for (LoadCase load : rows.keySet()) {
             int clients = Math.max(load.clients(), WARM_UP_CLIENTS);
             long total = Math.max(1, load.isWatch() ? (share + clients - 1) / clients : share);
             warmUp(
@@ -109,7 +98,7 @@ final class LoadBenchmark implements Benchmark {
                     cluster);
         }
         for (int round = 1; round <= WARM_UP_ROUNDS; round++) {
-            for (LoadCase load : samples.keySet()) {
+            for (LoadCase load : rows.keySet()) {
                 LoadOptions options = load.options(context.options().scale, keys, WARM_UP_SEED + round);
                 warmUp(load, options, load.connections(), cluster);
             }
@@ -134,20 +123,13 @@ final class LoadBenchmark implements Benchmark {
         }
     }
 
-    private void record(LoadCase load, Samples to, int number, Cluster cluster) throws InterruptedException {
-        LoadOptions options = load.options(context.options().scale, context.options().keySpace, number);
-        Round round = context.run(cluster, load.load(), options, load.connections());
-        record(context, load.name(), to, number, cluster, round);
-    }
-
     /** Adds the figures of a round to a row, and logs them. */
-    static void record(BenchmarkContext context, String name, Samples to, int number, Cluster cluster, Round round) {
-        LoadResult result = round.result();
+    static void record(BenchmarkContext context, String name, Row to, int number, Cluster cluster, LoadResult result) {
         if (result.operations() == 0) {
             throw new CommandException("round " + number + ", no operation succeeded: " + result.errors());
         }
         Product product = cluster.product();
-        double cpuUs = round.cpuUs() / result.operations();
+        double cpuUs = result.serverCpuUs() / result.operations();
         to.add(product, Metric.THROUGHPUT, result.throughput());
         to.add(product, Metric.P50, result.percentileMs(50));
         to.add(product, Metric.P99, result.percentileMs(99));
@@ -156,7 +138,7 @@ final class LoadBenchmark implements Benchmark {
         to.add(product, Metric.MEMORY, cluster.residentMb());
         String errors = result.failed() == 0 ? "" : ", " + result.failed() + " errors: " + result.errors();
         if (!errors.isEmpty()) {
-            to.error(product.name() + ", round " + number + errors);
+            to.errors.add(product + ", round " + number + errors);
         }
         context.log(
                 "round %d, %d node(s), %s, %-8s  %,9.0f/s  p50 %.2f  p99 %.2f  p99.9 %.2f ms  CPU %.1f us"
@@ -164,7 +146,7 @@ final class LoadBenchmark implements Benchmark {
                 number,
                 cluster.size(),
                 name,
-                product.name(),
+                product,
                 result.throughput(),
                 result.percentileMs(50),
                 result.percentileMs(99),

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.bench.load.KeepAliveLoad;
+import dev.rollcall.agent.bench.load.KeyedRequests;
 import dev.rollcall.agent.bench.load.Load;
 import dev.rollcall.agent.bench.load.LoadOptions;
-import dev.rollcall.agent.bench.load.UnaryLoad;
 import dev.rollcall.agent.bench.load.WatchLoad;
 import java.util.List;
 
@@ -25,13 +25,13 @@ record LoadCase(String name, String what, Load load, int clients, int connection
             puts("put-16", "put, 16 clients", 16, 40_000, PUT_GOALS),
             puts("put-100", "put, 100 clients", 100, 50_000, PUT_GOALS),
             puts("put-1000", "put, 1,000 clients", 1_000, 100_000, goals(1.6, 0.45, 0.7)),
-            of100("range-s", "range, serializable, 100 clients", UnaryLoad.ranges(true), 100_000, READ_GOALS),
-            of100("range-l", "range, linearizable, 100 clients", UnaryLoad.ranges(false), 100_000, READ_GOALS),
-            of100("txn", "txn of 2 puts, 100 clients", UnaryLoad.txns(2), 30_000, List.of()),
+            of100("range-s", "range, serializable, 100 clients", KeyedRequests.ranges(true), 100_000, READ_GOALS),
+            of100("range-l", "range, linearizable, 100 clients", KeyedRequests.ranges(false), 100_000, READ_GOALS),
+            of100("txn", "txn of 2 puts, 100 clients", KeyedRequests.txns(2), 30_000, List.of()),
             of100(
                     "mixed",
                     "75 % linearizable range, 25 % put, 100 clients",
-                    UnaryLoad.mixed(75, false),
+                    KeyedRequests.mixed(75, false),
                     60_000,
                     List.of()),
             of100(
@@ -50,7 +50,7 @@ record LoadCase(String name, String what, Load load, int clients, int connection
                     goals(2, 0.5, 0.5)));
 
     private static LoadCase puts(String name, String what, int clients, long total, List<Goal> goals) {
-        return new LoadCase(name, what, UnaryLoad.puts(), clients, Math.min(100, clients), total, goals);
+        return new LoadCase(name, what, KeyedRequests.puts(), clients, Math.min(100, clients), total, goals);
     }
 
     private static LoadCase of100(String name, String what, Load load, long total, List<Goal> goals) {

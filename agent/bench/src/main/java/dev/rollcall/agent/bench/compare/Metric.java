@@ -3,7 +3,7 @@ package dev.rollcall.agent.bench.compare;
 import java.util.Locale;
 
 /** What a figure measures. */
-public enum Metric {
+enum Metric {
     THROUGHPUT("throughput", "per s", 0),
     P50("p50", "p50 ms", 2),
     P99("p99", "p99 ms", 2),

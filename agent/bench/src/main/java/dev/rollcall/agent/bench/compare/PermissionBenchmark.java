@@ -8,20 +8,42 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.UUID;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** Compares the lookups of two client agents of a cluster with authentication, of which one requires read permission. */
-public record PermissionBenchmark(Path directory, Path rollcall) {
+@Command(
+        name = "permissions",
+        description = "Measures what --require-read-permission costs a lookup over HTTP and DNS.",
+        footer = {"", "Example: rollcall bench permissions --rounds 5"})
+public final class PermissionBenchmark extends ServersCommand {
     private static final String USER = "web";
     private static final int INSTANCES = 5;
     private static final int IN_FLIGHT = 64;
     private static final int WARM_UP_ROUNDS = 3;
 
-    /** Returns a table of medians in Markdown. The rounds alternate between the agents. */
-    public String run(int rounds, int seconds) throws IOException, InterruptedException {
+    @Option(
+            names = "--rounds",
+            paramLabel = "N",
+            description = "measurements of each agent (default: ${DEFAULT-VALUE})")
+    private int rounds = 5;
+
+    @Option(
+            names = "--seconds",
+            paramLabel = "S",
+            description = "duration of a measurement (default: ${DEFAULT-VALUE})")
+    private int seconds = 4;
+
+    @Override
+    void validate() {
+        refuseIf(rounds < 1 || seconds < 1, "--rounds and --seconds must be at least 1");
+    }
+
+    @Override
+    void run(Path launcher, Path directory) throws IOException, InterruptedException {
         Path passwords = Directories.create(directory, "passwords-");
-        try (Datacenter agents = new Datacenter(Product.rollcall(rollcall), directory)) {
+        try (Datacenter agents = new Datacenter(Product.rollcall(launcher), directory)) {
             Path password = Files.writeString(
                     passwords.resolve(USER + ".password"), UUID.randomUUID().toString());
             List<String> user = List.of("--agent-user=" + USER, "--agent-password-file=" + password);
@@ -43,9 +65,9 @@ public record PermissionBenchmark(Path directory, Path rollcall) {
                                         .formatted(USER, i, i));
             }
             agents.second().await(lookup, "127.0.0." + INSTANCES);
-            return "| | With read permission | Open | Ratio |\n|---|---|---|---|\n"
-                    + row("HTTP lookups per s", agents, rounds, agent -> http(agent, lookup, seconds))
-                    + row("DNS queries per s", agents, rounds, agent -> dns(agent, agents.dnsName(USER), seconds));
+            addLine("| | With read permission | Open | Ratio |\n|---|---|---|---|");
+            addRow("HTTP lookups per s", agents, agent -> http(agent, lookup, seconds));
+            addRow("DNS queries per s", agents, agent -> dns(agent, agents.dnsName(USER), seconds));
         }
     }
 
@@ -53,7 +75,8 @@ public record PermissionBenchmark(Path directory, Path rollcall) {
         double perSecond(Datacenter.Agent agent) throws InterruptedException;
     }
 
-    private static String row(String text, Datacenter agents, int rounds, Load load) throws InterruptedException {
+    /** Adds the medians of rounds that alternate between the agents. */
+    private void addRow(String text, Datacenter agents, Load load) throws InterruptedException {
         List<Double> restricted = new ArrayList<>();
         List<Double> open = new ArrayList<>();
         for (int round = 0; round < WARM_UP_ROUNDS + rounds; round++) {
@@ -62,7 +85,7 @@ public record PermissionBenchmark(Path directory, Path rollcall) {
         }
         double with = Figure.median(restricted.subList(WARM_UP_ROUNDS, restricted.size()));
         double without = Figure.median(open.subList(WARM_UP_ROUNDS, open.size()));
-        return String.format(Locale.ROOT, "| %s | %,.0f | %,.0f | %.2f |%n", text, with, without, with / without);
+        addLine("| %s | %,.0f | %,.0f | %.2f |", text, with, without, with / without);
     }
 
     private static double http(Datacenter.Agent agent, String lookup, int seconds) throws InterruptedException {

@@ -44,6 +44,11 @@ record Product(String name, List<String> command) {
         return program.toAbsolutePath().toString();
     }
 
+    @Override
+    public String toString() {
+        return name;
+    }
+
     boolean isRollcall() {
         return name.equals(ROLLCALL);
     }

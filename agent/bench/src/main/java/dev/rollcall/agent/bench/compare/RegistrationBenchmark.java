@@ -3,13 +3,10 @@ package dev.rollcall.agent.bench.compare;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.bench.load.Calls;
 import dev.rollcall.agent.bench.load.WatchCall;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.storage.api.LeaseGrantRequest;
-import dev.rollcall.storage.api.LeaseGrantResponse;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;
 import java.io.BufferedReader;
@@ -17,9 +14,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Time from registering an instance at one member until another member reports it. As an agent does, the benchmark requests a lease and
@@ -33,25 +28,20 @@ final class RegistrationBenchmark implements Benchmark {
     private static final double MAX_RATIO = 1.2;
     private static final int TIMEOUT_MS = 30_000;
     private static final String ID = "i-1";
-    private static final LeaseGrantRequest GRANT =
-            LeaseGrantRequest.newBuilder().setTTL(60).build();
+    private static final int TTL_S = 60;
     private static final double NANOS_PER_MS = 1e6;
 
-    private final BenchmarkContext context;
-    private final int nodes;
-    private final Samples watches = new Samples();
-    private final Samples lookups = new Samples().remark("etcd has no lookup; its side is that of the watch");
     private int services;
 
-    RegistrationBenchmark(BenchmarkContext context, int nodes) {
-        this.context = context;
-        this.nodes = nodes;
-    }
-
     @Override
-    public void run() throws InterruptedException {
-        try (Cluster rollcall = context.cluster(context.rollcall(), nodes);
-                Cluster etcd = context.cluster(context.etcd(), nodes)) {
+    public void run(BenchmarkContext context) throws InterruptedException {
+        int rounds = context.options().rounds;
+        Goal[] goals = {Goal.atMost(Metric.P50, MAX_RATIO), Goal.atMost(Metric.P99, MAX_RATIO)};
+        Row watches = context.addRow("register at one member to visible in a watch at another", rounds, goals);
+        Row lookups = context.addRow("register at one member to visible through another's lookup", rounds, goals);
+        lookups.remarks.add("etcd has no lookup; its side is that of the watch");
+        try (Cluster rollcall = context.cluster(context.rollcall());
+                Cluster etcd = context.cluster(context.etcd())) {
             rollcall.start();
             etcd.start();
             int warmUp = (int) Math.max(1, Math.min(WARM_UP, context.options().warmUp));
@@ -61,42 +51,32 @@ final class RegistrationBenchmark implements Benchmark {
                     register(cluster, true, warmUp);
                 }
             });
-            for (int round = 1; round <= context.options().rounds; round++) {
+            for (int round = 1; round <= rounds; round++) {
                 BenchmarkContext.onBoth(round, rollcall, etcd, cluster -> {
                     Percentiles watched = register(cluster, false, PER_ROUND);
-                    add(cluster.product(), "a watch", watched, watches);
+                    add(context, cluster.product(), "a watch", watched, watches);
                     Percentiles lookedUp =
                             cluster.product().isRollcall() ? register(cluster, true, PER_ROUND) : watched;
-                    add(cluster.product(), "a lookup", lookedUp, lookups);
+                    add(context, cluster.product(), "a lookup", lookedUp, lookups);
                 });
             }
         }
     }
 
-    @Override
-    public List<Row> rows(@Nullable String failure) {
-        int rounds = context.options().rounds;
-        List<Goal> goals = List.of(Goal.atMost(Metric.P50, MAX_RATIO), Goal.atMost(Metric.P99, MAX_RATIO));
-        return List.of(
-                watches.row(nodes, "register at one member to visible in a watch at another", goals, rounds, failure),
-                lookups.row(
-                        nodes, "register at one member to visible through another's lookup", goals, rounds, failure));
-    }
-
-    private void add(Product product, String seenBy, Percentiles ms, Samples samples) {
-        samples.add(product, Metric.P50, ms.p50());
-        samples.add(product, Metric.P99, ms.p99());
+    private static void add(BenchmarkContext context, Product product, String seenBy, Percentiles ms, Row row) {
+        row.add(product, Metric.P50, ms.p50());
+        row.add(product, Metric.P99, ms.p99());
         context.log(
                 "%d node(s), %s, by %-8s %-8s  p50 %.2f, p99 %.2f ms",
-                nodes, NAME, seenBy, product.name(), ms.p50(), ms.p99());
+                context.nodes(), NAME, seenBy, product, ms.p50(), ms.p99());
     }
 
     /** Registers one instance each of new services. Returns the times in milliseconds. */
     private Percentiles register(Cluster cluster, boolean lookup, int count) throws InterruptedException {
         int leader = cluster.leader();
         // With three members or more, neither of the two is the leader.
-        GrpcChannel writer = cluster.connect((leader + 1) % nodes);
-        int reader = (leader + nodes - 1) % nodes;
+        GrpcChannel writer = cluster.connect((leader + 1) % cluster.size());
+        int reader = (leader + cluster.size() - 1) % cluster.size();
         GrpcChannel watcher = cluster.connect(reader);
         double[] ms = new double[count];
         try {
@@ -108,7 +88,7 @@ final class RegistrationBenchmark implements Benchmark {
                         / NANOS_PER_MS;
             }
         } catch (IOException e) {
-            throw new CommandException("a lookup of " + cluster.product().name() + " failed: " + e.getMessage());
+            throw new CommandException("a lookup of " + cluster.product() + " failed: " + e.getMessage());
         } finally {
             writer.close();
             watcher.close();
@@ -169,8 +149,7 @@ final class RegistrationBenchmark implements Benchmark {
 
     private static CompletableFuture<PutResponse> register(GrpcChannel writer, PutRequest.Builder put)
             throws InterruptedException {
-        long lease = Calls.call(writer, EtcdMethod.LEASE_GRANT, GRANT, LeaseGrantResponse.parser())
-                .getID();
-        return Calls.start(writer, EtcdMethod.PUT, put.setLease(lease).build(), PutResponse.parser());
+        long lease = Calls.await(Calls.grant(writer, TTL_S));
+        return Calls.put(writer, put.setLease(lease).build());
     }
 }

@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * @param rows all rows, also those that failed
  * @param interrupted whether a signal ended the comparison
  */
-public record Report(CompareOptions options, List<String> environment, List<Row> rows, boolean interrupted) {
+record Report(CompareOptions options, List<String> environment, List<Row> rows, boolean interrupted) {
     private static final List<Metric> LOAD_METRICS =
             List.of(Metric.THROUGHPUT, Metric.P50, Metric.P99, Metric.P999, Metric.CPU, Metric.MEMORY);
 
     /** Prints two tables between the description of the machine and the remarks. */
-    public void print(PrintWriter out, boolean markdown) {
+    void print(PrintWriter out, boolean markdown) {
         environment.forEach(line -> out.println("* " + line));
         out.println("* cells: Rollcall : etcd · ratio; medians of " + options.rounds
                 + " rounds that alternate between the two, after " + options.warmUp
@@ -56,8 +56,8 @@ public record Report(CompareOptions options, List<String> environment, List<Row>
                 .flatMap(cells -> cells)
                 .toList());
         for (Row row : rows) {
-            if (row.isLoad()) {
-                List<String> line = new ArrayList<>(List.of(Integer.toString(row.nodes()), row.what()));
+            if (row.isLoad) {
+                List<String> line = new ArrayList<>(List.of(Integer.toString(row.nodes), row.what));
                 LOAD_METRICS.forEach(metric -> line.add(row.cell(metric)));
                 line.add(row.outcomes(row.figures()));
                 lines.add(line);
@@ -71,15 +71,15 @@ public record Report(CompareOptions options, List<String> environment, List<Row>
         List<List<String>> lines = new ArrayList<>();
         lines.add(List.of("Nodes", "What", "Unit", "Rollcall", "etcd", "Ratio", "Goal"));
         for (Row row : rows) {
-            String nodes = Integer.toString(row.nodes());
-            if (row.isLoad()) {
+            String nodes = Integer.toString(row.nodes);
+            if (row.isLoad) {
                 continue;
             }
             for (Figure figure : row.figures()) {
                 Metric metric = figure.metric();
                 lines.add(List.of(
                         nodes,
-                        row.what(),
+                        row.what,
                         metric.unit(),
                         metric.format(figure.rollcall()),
                         metric.format(figure.etcd()),
@@ -87,7 +87,7 @@ public record Report(CompareOptions options, List<String> environment, List<Row>
                         row.outcomes(List.of(figure))));
             }
             if (row.figures().isEmpty()) {
-                lines.add(List.of(nodes, row.what(), "-", "-", "-", "-", row.outcomes(List.of())));
+                lines.add(List.of(nodes, row.what, "-", "-", "-", "-", row.outcomes(List.of())));
             }
         }
         return lines;
@@ -96,8 +96,8 @@ public record Report(CompareOptions options, List<String> environment, List<Row>
     /** Errors and remarks of all rows. */
     static List<String> remarks(List<Row> rows) {
         return rows.stream()
-                .flatMap(row -> Stream.concat(row.errors().stream(), row.remarks().stream())
-                        .map(remark -> row.what() + ", " + row.nodes() + " node(s): " + remark))
+                .flatMap(row -> Stream.concat(row.errors.stream(), row.remarks.stream())
+                        .map(remark -> row.what + ", " + row.nodes + " node(s): " + remark))
                 .toList();
     }
 
@@ -114,16 +114,14 @@ public record Report(CompareOptions options, List<String> environment, List<Row>
         return text.toString();
     }
 
-    public String json() {
-        JsonArray all = new JsonArray();
-        rows.forEach(row -> all.add(json(row)));
+    String json() {
         return new JsonObject()
                 .put("machine", new JsonArray(environment))
                 .put("rounds", options.rounds)
                 .put("warmUp", options.warmUp)
                 .put("trials", options.trials)
                 .put("interrupted", interrupted)
-                .put("rows", all)
+                .put("rows", rows.stream().map(Report::json).toList())
                 .encode();
     }
 
@@ -137,12 +135,12 @@ public record Report(CompareOptions options, List<String> environment, List<Row>
                     .put("ratio", number(figure.rollcall() / figure.etcd())));
         }
         return new JsonObject()
-                .put("nodes", row.nodes())
-                .put("what", row.what())
+                .put("nodes", row.nodes)
+                .put("what", row.what)
                 .put("figures", figures)
                 .put("outcome", row.outcomes(row.figures()))
-                .put("remarks", new JsonArray(row.remarks()))
-                .put("errors", new JsonArray(row.errors()))
+                .put("remarks", new JsonArray(row.remarks))
+                .put("errors", new JsonArray(row.errors))
                 .put("failure", row.failure());
     }
 

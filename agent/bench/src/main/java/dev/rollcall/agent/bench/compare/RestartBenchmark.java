@@ -1,9 +1,7 @@
 package dev.rollcall.agent.bench.compare;
 
-import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** A single voter with many keys: its memory after the puts, the time of a restart, and its memory after that. */
 final class RestartBenchmark implements Benchmark {
@@ -16,23 +14,18 @@ final class RestartBenchmark implements Benchmark {
     private static final int MAX_RESTARTS = 3;
     private static final double NANOS_PER_MS = 1e6;
 
-    private final BenchmarkContext context;
-    private final int restarts;
-    private final Samples restartTimes = new Samples();
-    private final Samples memoryAfterPuts = new Samples();
-    private final Samples memoryAfterRestart = new Samples();
-
-    RestartBenchmark(BenchmarkContext context) {
-        this.context = context;
-        this.restarts = Math.min(MAX_RESTARTS, context.options().trials);
-    }
-
     @Override
-    public void run() throws InterruptedException {
-        context.onNewClusters(0, 1, cluster -> {
+    public void run(BenchmarkContext context) throws InterruptedException {
+        int restarts = Math.min(MAX_RESTARTS, context.options().trials);
+        String keys = String.format(Locale.ROOT, "%,d keys", context.options().keys);
+        Goal goal = Goal.atMost(Metric.MEMORY, MEMORY_RATIO);
+        Row restartTimes = context.addRow("restart with " + keys + " to ready", restarts);
+        Row memoryAfterPuts = context.addRow("resident memory after putting " + keys, 1, goal);
+        Row memoryAfterRestart = context.addRow("resident memory after a restart with " + keys, 1, goal);
+        context.onNewClusters(0, cluster -> {
             Product product = cluster.product();
             cluster.start();
-            context.log("%s: putting %,d keys", product.name(), context.options().keys);
+            context.log("%s: putting %,d keys", product, context.options().keys);
             context.putKeys(cluster, context.options().keys, CLIENTS, CONNECTIONS);
             TimeUnit.SECONDS.sleep(SETTLE_S);
             memoryAfterPuts.add(product, Metric.MEMORY, cluster.residentMb());
@@ -45,21 +38,11 @@ final class RestartBenchmark implements Benchmark {
             TimeUnit.SECONDS.sleep(SETTLE_S);
             memoryAfterRestart.add(product, Metric.MEMORY, cluster.residentMb());
         });
-        for (Row row : rows(null)) {
+        for (Row row : context.rows()) {
             row.figures()
                     .forEach(figure -> context.log(
                             "%s: %s %s",
-                            row.what(), figure.text(), figure.metric().unit()));
+                            row.what, figure.text(), figure.metric().unit()));
         }
-    }
-
-    @Override
-    public List<Row> rows(@Nullable String failure) {
-        String keys = String.format(Locale.ROOT, "%,d keys", context.options().keys);
-        List<Goal> goals = List.of(Goal.atMost(Metric.MEMORY, MEMORY_RATIO));
-        return List.of(
-                restartTimes.row(1, "restart with " + keys + " to ready", List.of(), restarts, failure),
-                memoryAfterPuts.row(1, "resident memory after putting " + keys, goals, 1, failure),
-                memoryAfterRestart.row(1, "resident memory after a restart with " + keys, goals, 1, failure));
     }
 }

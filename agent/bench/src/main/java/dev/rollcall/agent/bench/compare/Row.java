@@ -1,36 +1,87 @@
 package dev.rollcall.agent.bench.compare;
 
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One row of the comparison.
- *
- * @param nodes members of each cluster
- * @param what was measured
- * @param isLoad whether it belongs to the table of loads
- * @param remarks needed to read the figures
- * @param errors that occurred in the rounds
- * @param failure why the benchmark failed; the figures are those of the rounds before. Null if it did not fail
- */
-public record Row(
-        int nodes,
-        String what,
-        boolean isLoad,
-        List<Figure> figures,
-        List<Goal> goals,
-        List<String> remarks,
-        List<String> errors,
-        @Nullable String failure) {
+/** One row of the comparison: what is measured, and the values of its rounds on both products. */
+final class Row {
+    /** Members of each cluster. */
+    final int nodes;
+
+    final String what;
+
+    /** Whether it belongs to the table of loads. */
+    final boolean isLoad;
+
+    /** What is needed to read the figures. */
+    final List<String> remarks = new ArrayList<>();
+
+    /** The errors that occurred in the rounds. */
+    final List<String> errors = new ArrayList<>();
+
+    private final int rounds;
+    private final List<Goal> goals;
+    private final Map<Metric, List<Double>> rollcall = new EnumMap<>(Metric.class);
+    private final Map<Metric, List<Double>> etcd = new EnumMap<>(Metric.class);
+    private @Nullable String failure;
+
+    /** @param rounds intended; with fewer, the row shows the failure */
+    Row(int nodes, String what, boolean isLoad, int rounds, List<Goal> goals) {
+        this.nodes = nodes;
+        this.what = what;
+        this.isLoad = isLoad;
+        this.rounds = rounds;
+        this.goals = goals;
+    }
+
+    void add(Product product, Metric metric, double value) {
+        (product.isRollcall() ? rollcall : etcd)
+                .computeIfAbsent(metric, key -> new ArrayList<>())
+                .add(value);
+    }
+
+    /** Ends the row with the figures of the rounds so far. Has no effect if it is complete, or has failed before. */
+    void fail(String reason) {
+        // These rounds are complete on both products.
+        int complete = Math.min(rounds(rollcall), rounds(etcd));
+        if (failure == null && complete < rounds) {
+            failure = "failed" + (complete == 0 ? "" : " after " + complete + " of " + rounds) + ": " + reason;
+        }
+    }
+
+    private static int rounds(Map<Metric, List<Double>> samples) {
+        return samples.values().stream().mapToInt(List::size).max().orElse(0);
+    }
+
+    /** Why the benchmark failed; null if it did not. */
+    @Nullable
+    String failure() {
+        return failure;
+    }
+
     /** Whether it was measured to the end and without errors. */
-    public boolean isSound() {
+    boolean isSound() {
         return failure == null && errors.isEmpty();
+    }
+
+    /** The medians of the metrics that have values. */
+    List<Figure> figures() {
+        return Stream.of(Metric.values())
+                .filter(metric -> rollcall.containsKey(metric) || etcd.containsKey(metric))
+                .map(metric -> new Figure(
+                        metric,
+                        Figure.median(rollcall.getOrDefault(metric, List.of())),
+                        Figure.median(etcd.getOrDefault(metric, List.of()))))
+                .toList();
     }
 
     /** The formatted figure of a metric, or a dash. */
     String cell(Metric metric) {
-        return figures.stream()
+        return figures().stream()
                 .filter(figure -> figure.metric() == metric)
                 .map(Figure::text)
                 .findFirst()

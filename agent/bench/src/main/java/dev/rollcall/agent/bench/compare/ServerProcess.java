@@ -45,6 +45,10 @@ final class ServerProcess implements AutoCloseable {
         return process().pid();
     }
 
+    boolean isAlive() {
+        return process != null && process.isAlive();
+    }
+
     /** How the process ended; null if it runs. */
     @Nullable
     String exit() {
@@ -61,9 +65,8 @@ final class ServerProcess implements AutoCloseable {
 
     /** Sends SIGKILL and does not wait. */
     void kill() {
-        Process running = process;
-        if (running != null) {
-            var unused = running.destroyForcibly();
+        if (process != null) {
+            var unused = process.destroyForcibly();
         }
     }
 
@@ -121,10 +124,11 @@ final class ServerProcess implements AutoCloseable {
 
     @Override
     public void close() {
-        kill();
-        Process running = process;
-        if (running != null) {
-            running.onExit().orTimeout(EXIT_TIMEOUT_S, TimeUnit.SECONDS).join();
+        if (process != null) {
+            process.destroyForcibly()
+                    .onExit()
+                    .orTimeout(EXIT_TIMEOUT_S, TimeUnit.SECONDS)
+                    .join();
         }
     }
 }

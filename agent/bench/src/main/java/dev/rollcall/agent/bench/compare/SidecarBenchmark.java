@@ -8,65 +8,77 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** Measures the memory of a client agent with 96 MiB that uses a few services, beside an empty and a large registry. */
-public final class SidecarBenchmark implements AutoCloseable {
+@Command(
+        name = "sidecar",
+        description = "Measures the memory of a client agent with 96 MiB that uses 20 services of a large registry.",
+        footer = {"", "Example: rollcall bench sidecar --instances 200000"})
+public final class SidecarBenchmark extends ServersCommand {
+    private static final int MAX_INSTANCES = 1_000_000;
     private static final int USED_SERVICES = 20;
     private static final String SMALL = "-XX:MaxRAM=96m";
 
     private final List<Agent> agents = new ArrayList<>();
-    private final Path directory;
-    private final Product rollcall;
-    private final Cluster voter;
 
-    public SidecarBenchmark(Path directory, Path launcher) {
-        this.directory = directory;
-        this.rollcall = Product.rollcall(launcher);
-        this.voter = new Cluster(rollcall, 1, directory, null);
+    @Option(names = "--instances", paramLabel = "N", description = "size of the registry (default: ${DEFAULT-VALUE})")
+    private int instances = 200_000;
+
+    @Option(
+            names = "--seconds",
+            paramLabel = "N",
+            description = "lookups before each measurement (default: ${DEFAULT-VALUE})")
+    private int seconds = 60;
+
+    @Override
+    void validate() {
+        requireRange("--instances", instances, MAX_INSTANCES);
+        requireRange("--seconds", seconds, Integer.MAX_VALUE);
     }
 
-    /**
-     * Returns a table in Markdown.
-     *
-     * @param seconds duration of the lookups before each measurement
-     * @param log receives each step
-     */
-    public String run(int instances, int seconds, Consumer<String> log) throws IOException, InterruptedException {
-        voter.start();
-        log.accept("an empty registry");
-        // An agent with 96 MiB cannot create the AppCDS archive, which an installation has.
-        start("archive", "").process().close();
-        agents.clear();
-        Agent first = start("first", SMALL);
-        use(seconds);
-        String empty = row("empty", first);
-        log.accept("registering " + instances + " instances");
-        CatalogBenchmark.register(voter, 0, instances);
-        Agent second = start("second", SMALL);
-        use(seconds);
-        String large = String.format(Locale.ROOT, "%,d instances", instances);
-        return "| Registry | Holds | Table, KiB | Anonymous memory, MiB |\n|---|---|---|---|\n" + empty
-                + row(large + " at the agent's start", second)
-                + row("grown to " + large + " while it ran", first);
+    @Override
+    void run(Path launcher, Path directory) throws IOException, InterruptedException {
+        try (Cluster voter = new Cluster(launcher, 1, directory)) {
+            voter.start();
+            log("an empty registry");
+            // An agent with 96 MiB cannot create the AppCDS archive, which an installation has.
+            start(voter, "archive", "").process().close();
+            agents.clear();
+            Agent first = start(voter, "first", SMALL);
+            use();
+            addLine("| Registry | Holds | Table, KiB | Anonymous memory, MiB |\n|---|---|---|---|");
+            addRow("empty", first);
+            log("registering " + instances + " instances");
+            CatalogBenchmark.register(voter, 0, instances);
+            Agent second = start(voter, "second", SMALL);
+            use();
+            String large = String.format(Locale.ROOT, "%,d instances", instances);
+            addRow(large + " at the agent's start", second);
+            addRow("grown to " + large + " while it ran", first);
+        } finally {
+            agents.forEach(agent -> agent.process().close());
+        }
     }
 
-    private Agent start(String name, String javaOptions) throws InterruptedException {
+    private Agent start(Cluster voter, String name, String javaOptions) throws InterruptedException {
         int port = Ports.free(1).get(0);
         List<String> command = new ArrayList<>(List.of("env", "ROLLCALL_JAVA_OPTS=" + javaOptions));
-        command.addAll(rollcall.command(List.of(
-                "--name=" + name,
-                "--data-dir=" + directory.resolve(name),
-                "--listen-client-urls=" + Ports.url(port),
-                "--join=" + voter.endpoints().get(0))));
-        Agent agent = new Agent(new ServerProcess(command, directory.resolve(name + ".log")), port, 0, 0);
+        command.addAll(voter.product()
+                .command(List.of(
+                        "--name=" + name,
+                        "--data-dir=" + voter.directory().resolve(name),
+                        "--listen-client-urls=" + Ports.url(port),
+                        "--join=" + voter.endpoints().get(0))));
+        Agent agent = new Agent(new ServerProcess(command, voter.directory().resolve(name + ".log")), port, 0, 0);
         agents.add(agent);
         agent.process().start();
         agent.await("/v1/services/s0", "endpoints");
         return agent;
     }
 
-    private void use(int seconds) throws IOException, InterruptedException {
+    private void use() throws IOException, InterruptedException {
         for (int second = 0; second < seconds; second++) {
             for (Agent agent : agents) {
                 for (int service = 0; service < USED_SERVICES; service++) {
@@ -77,21 +89,9 @@ public final class SidecarBenchmark implements AutoCloseable {
         }
     }
 
-    private static String row(String registry, Agent agent) throws IOException {
+    private void addRow(String registry, Agent agent) throws IOException {
         double mib = ProcFiles.anonymousMib(agent.process().pid());
-        JsonObject table = new JsonObject(agent.get("/v1/agent").body()).getJsonObject("table");
-        return String.format(
-                Locale.ROOT,
-                "| %s | %s | %,d | %.1f |\n",
-                registry,
-                table.getString("holds"),
-                table.getLong("bytes") >> 10,
-                mib);
-    }
-
-    @Override
-    public void close() {
-        agents.forEach(agent -> agent.process().close());
-        voter.close();
+        JsonObject table = agent.json("/v1/agent").getJsonObject("table");
+        addLine("| %s | %s | %,d | %.1f |", registry, table.getString("holds"), table.getLong("bytes") >> 10, mib);
     }
 }

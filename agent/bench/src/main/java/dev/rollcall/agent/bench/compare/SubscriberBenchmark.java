@@ -8,13 +8,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 
 /**
  * Measures the time until a change of one service reaches all of its subscribers, and the agent's processor time. The
  * agent also holds many other instances.
  */
-public final class SubscriberBenchmark implements AutoCloseable {
+final class SubscriberBenchmark {
     private static final int INSTANCES_PER_SERVICE = 20;
     private static final int WARM_UP = 100;
     /** Longer than the time in which an agent joins several changes of a service. */
@@ -24,45 +23,43 @@ public final class SubscriberBenchmark implements AutoCloseable {
     private static final String WATCHED = "watched";
 
     private final Cluster agent;
-    private final Consumer<String> log;
+    private final ServersCommand command;
     private int change;
 
-    /** @param log receives each step */
-    public SubscriberBenchmark(Path directory, Path launcher, Consumer<String> log) {
-        this.agent = new Cluster(Product.rollcall(launcher), 1, directory, null);
-        this.log = log;
+    SubscriberBenchmark(Cluster agent, ServersCommand command) {
+        this.agent = agent;
+        this.command = command;
     }
 
-    /** Returns a table in Markdown. */
-    public String run(int instances, int subscribers, int changes) throws InterruptedException {
+    /** Adds a table in Markdown to the result of the command. */
+    void run(int instances, int subscribers, int changes) throws InterruptedException {
         agent.start();
         GrpcChannel writer = agent.connect(0);
         InstanceRecords.change(writer, WATCHED, 0);
         double emptyHeap = liveHeapBytes();
-        log.accept("registering " + instances + " instances");
+        command.log("registering " + instances + " instances");
         InstanceRecords.putAll(writer, instances, SubscriberBenchmark::instance);
         double perInstance = (liveHeapBytes() - emptyHeap) / instances;
         Endpoint endpoint = agent.endpoints().get(0);
-        StringBuilder rows = new StringBuilder("""
+        command.addLine("""
                 | Subscribers | Change until the last one has it, p50 ms | p99 ms | Agent's CPU per change, ms | per subscriber, us | Heap per subscriber, KiB |
-                |---|---|---|---|---|---|
-                """);
+                |---|---|---|---|---|---|""");
         // The first kind would otherwise also warm up the code that all of them share.
         try (Subscribers first = new Subscribers(endpoint, WATCHED, Subscribers.Kind.BLOCKING_QUERIES, 1)) {
             measure(writer, first, WARM_UP);
         }
         for (Subscribers.Kind kind : Subscribers.Kind.values()) {
-            log.accept(subscribers + " " + kind.text);
+            command.log(subscribers + " " + kind.text);
             double heap = liveHeapBytes();
             try (Subscribers all = new Subscribers(endpoint, WATCHED, kind, subscribers)) {
                 measure(writer, all, WARM_UP);
                 Result result = measure(writer, all, changes);
                 String row = row(subscribers + " " + kind.text, subscribers, result, liveHeapBytes() - heap);
-                log.accept(row.trim());
-                rows.append(row);
+                command.log(row);
+                command.addLine("%s", row);
             }
         }
-        log.accept("changes of a service without subscribers");
+        command.log("changes of a service without subscribers");
         Subscribers others = new Subscribers(endpoint, WATCHED, Subscribers.Kind.BLOCKING_QUERIES, subscribers);
         try {
             double cpuUs = agent.cpuUs();
@@ -70,21 +67,19 @@ public final class SubscriberBenchmark implements AutoCloseable {
                 InstanceRecords.change(writer, "other", i + 1);
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
             }
-            rows.append(String.format(
-                    Locale.ROOT,
-                    "| 0, with %d blocking queries for another service | - | - | %.2f | - | - |%n",
-                    subscribers,
-                    (agent.cpuUs() - cpuUs) / changes / 1_000));
+            double cpuMs = (agent.cpuUs() - cpuUs) / changes / 1_000;
+            command.addLine(
+                    "| 0, with %d blocking queries for another service | - | - | %.2f | - | - |", subscribers, cpuMs);
         } finally {
             others.close();
         }
-        return rows + String.format(Locale.ROOT, "%nHeap in use per instance: %.0f bytes%n", perInstance);
+        command.addLine("%nHeap in use per instance: %.0f bytes", perInstance);
     }
 
     private static String row(String name, int subscribers, Result result, double heapBytes) {
         return String.format(
                 Locale.ROOT,
-                "| %s | %.1f | %.1f | %.2f | %.1f | %.1f |%n",
+                "| %s | %.1f | %.1f | %.2f | %.1f | %.1f |",
                 name,
                 result.ms().p50(),
                 result.ms().p99(),
@@ -126,10 +121,5 @@ public final class SubscriberBenchmark implements AutoCloseable {
                 ServerProcess.outputOf("jcmd, which is part of a JDK", jcmd.toString(), pid, "GC.class_histogram");
         // The last line has the totals.
         return Double.parseDouble(histogram.substring(histogram.lastIndexOf(' ') + 1));
-    }
-
-    @Override
-    public void close() {
-        agent.close();
     }
 }

@@ -1,4 +1,4 @@
-/** Comparisons with other servers on the same machine: starts both, measures them in turn and reports medians. */
+/** The benchmarks that start their servers. A comparison measures both products in turn and reports medians. */
 @NullMarked
 @API(status = API.Status.INTERNAL)
 package dev.rollcall.agent.bench.compare;

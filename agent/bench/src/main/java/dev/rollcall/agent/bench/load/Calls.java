@@ -7,6 +7,10 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.storage.api.LeaseGrantRequest;
+import dev.rollcall.storage.api.LeaseGrantResponse;
+import dev.rollcall.storage.api.PutRequest;
+import dev.rollcall.storage.api.PutResponse;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,10 +52,15 @@ public final class Calls {
         return response;
     }
 
-    /** Makes one call and waits for its response. */
-    public static <T extends Message> T call(GrpcChannel channel, EtcdMethod method, Message request, Parser<T> parser)
-            throws InterruptedException {
-        return await(start(channel, method, request, parser));
+    public static CompletableFuture<PutResponse> put(GrpcChannel channel, PutRequest request) {
+        return start(channel, EtcdMethod.PUT, request, PutResponse.parser());
+    }
+
+    /** Requests a lease, and completes with its ID. */
+    public static CompletableFuture<Long> grant(GrpcChannel channel, long ttlSeconds) {
+        var request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
+        return start(channel, EtcdMethod.LEASE_GRANT, request, LeaseGrantResponse.parser())
+                .thenApply(LeaseGrantResponse::getID);
     }
 
     /** Makes many calls, up to 256 at a time, and returns their responses in order. */

@@ -9,29 +9,31 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.DoubleSupplier;
 
 /** The connections of a load, spread evenly over the endpoints. Clients are spread evenly over the connections. */
 public final class ConnectionPool implements AutoCloseable {
     private static final int CONNECT_TIMEOUT_S = 5;
 
-    private final List<GrpcChannel> channels = new ArrayList<>();
+    /** Reads the processor time of the servers, in microseconds; always 0 if they run elsewhere. */
+    final DoubleSupplier serverCpuUs;
 
-    private ConnectionPool() {}
+    private final List<GrpcChannel> channels = new ArrayList<>();
 
     /**
      * Opens the connections.
      *
      * @throws CommandException if one cannot be opened
      */
-    public static ConnectionPool connect(GrpcClient client, List<Endpoint> endpoints, int connections) {
+    public ConnectionPool(GrpcClient client, List<Endpoint> endpoints, int connections, DoubleSupplier serverCpuUs) {
+        this.serverCpuUs = serverCpuUs;
         List<CompletableFuture<GrpcChannel>> connecting = new ArrayList<>();
         for (int i = 0; i < connections; i++) {
             connecting.add(connect(client, endpoints.get(i % endpoints.size())));
         }
-        ConnectionPool pool = new ConnectionPool();
         for (int i = 0; i < connections; i++) {
             try {
-                pool.channels.add(connecting.get(i).join());
+                channels.add(connecting.get(i).join());
             } catch (CompletionException e) {
                 connecting.forEach(channel -> {
                     var unused = channel.thenAccept(GrpcChannel::close);
@@ -40,7 +42,6 @@ public final class ConnectionPool implements AutoCloseable {
                         "no etcd v3 server responds at " + endpoints.get(i % endpoints.size()) + ": is it running?");
             }
         }
-        return pool;
     }
 
     /** Opens one connection, within 5 s. */

@@ -3,8 +3,6 @@ package dev.rollcall.agent.bench.load;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.storage.api.LeaseGrantRequest;
-import dev.rollcall.storage.api.LeaseGrantResponse;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
 import dev.rollcall.storage.api.LeaseKeepAliveResponse;
 import dev.rollcall.storage.api.LeaseRevokeRequest;
@@ -19,32 +17,17 @@ public final class KeepAliveLoad implements Load {
     private static final int TTL_S = 600;
 
     @Override
-    public Prepared prepare(ConnectionPool connections, LoadOptions options) throws InterruptedException {
-        LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(TTL_S).build();
-        List<Long> leases = Calls.all(
-                options.clients(),
-                i -> Calls.start(connections.channel(i), EtcdMethod.LEASE_GRANT, grant, LeaseGrantResponse.parser())
-                        .thenApply(LeaseGrantResponse::getID));
-        return new Prepared() {
-            @Override
-            public LoadResult run(ProgressListener progress) throws InterruptedException {
-                LoadRun run = new LoadRun(options.clients(), options.total(), options.ratePerSecond());
-                for (int i = 0; i < options.clients(); i++) {
-                    new Client(run, connections.channel(i), leases.get(i)).start();
-                }
-                run.await(progress);
-                return run.result();
-            }
-
-            @Override
-            public void close() {
-                try {
-                    var unused = Calls.all(leases.size(), i -> revoke(connections.channel(i), leases.get(i)));
-                } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                }
-            }
-        };
+    public LoadResult run(ConnectionPool connections, LoadOptions options, ProgressListener progress)
+            throws InterruptedException {
+        List<Long> leases = Calls.all(options.clients(), i -> Calls.grant(connections.channel(i), TTL_S));
+        LoadRun run = new LoadRun(options.clients(), options.total(), options.ratePerSecond(), connections.serverCpuUs);
+        for (int i = 0; i < options.clients(); i++) {
+            new Client(run, connections.channel(i), leases.get(i)).start();
+        }
+        run.await(progress);
+        LoadResult result = run.result();
+        var unused = Calls.all(leases.size(), i -> revoke(connections.channel(i), leases.get(i)));
+        return result;
     }
 
     private static CompletableFuture<LeaseRevokeResponse> revoke(GrpcChannel channel, long lease) {

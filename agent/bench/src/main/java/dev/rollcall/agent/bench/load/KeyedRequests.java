@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Requests that differ only in their keys. A request is encoded once; later ones overwrite the keys in it. A key is the letter
  * {@code b} and a number with leading zeros.
  */
-final class KeyedRequests implements RequestGenerator {
+public final class KeyedRequests implements RequestGenerator {
     private static final long NEVER_REACHED = 1L << 40;
 
     private final EtcdMethod method;
@@ -35,12 +35,11 @@ final class KeyedRequests implements RequestGenerator {
             EtcdMethod method,
             Function<ByteString, Message> messageWithKey,
             LoadOptions options,
-            int minResponseBytes,
             @Nullable SplittableRandom random) {
         this.method = method;
         this.keySizeBytes = options.keySizeBytes();
         this.keySpace = options.keySpace();
-        this.minResponseBytes = minResponseBytes;
+        this.minResponseBytes = method == EtcdMethod.RANGE ? options.valueSizeBytes() : 0;
         this.random = random;
         message = messageWithKey.apply(filledKey("a")).toByteArray();
         byte[] other = messageWithKey.apply(filledKey("b")).toByteArray();
@@ -55,41 +54,38 @@ final class KeyedRequests implements RequestGenerator {
     }
 
     /** Puts of random keys. */
-    static RequestGenerator puts(LoadOptions options, int client) {
-        return new KeyedRequests(EtcdMethod.PUT, key -> put(options, key), options, 0, random(options, client));
+    public static UnaryLoad puts() {
+        return new UnaryLoad((options, client) ->
+                new KeyedRequests(EtcdMethod.PUT, key -> put(options, key), options, random(options, client)));
     }
 
-    /** Puts of all keys in order. */
-    static RequestGenerator allKeys(LoadOptions options) {
-        return new KeyedRequests(EtcdMethod.PUT, key -> put(options, key), options, 0, null);
+    /** Puts of all keys in order, if the total is the size of the key space. */
+    public static UnaryLoad allKeys() {
+        return new UnaryLoad(
+                (options, client) -> new KeyedRequests(EtcdMethod.PUT, key -> put(options, key), options, null));
     }
 
     /** Ranges of one random key each. A response without a value is an error. */
-    static RequestGenerator ranges(LoadOptions options, int client, boolean serializable) {
-        RangeRequest.Builder range = RangeRequest.newBuilder().setSerializable(serializable);
-        return new KeyedRequests(
-                EtcdMethod.RANGE,
-                key -> range.setKey(key).build(),
-                options,
-                options.valueSizeBytes(),
-                random(options, client));
+    public static UnaryLoad ranges(boolean serializable) {
+        return new UnaryLoad((options, client) -> {
+            RangeRequest.Builder range = RangeRequest.newBuilder().setSerializable(serializable);
+            return new KeyedRequests(
+                    EtcdMethod.RANGE, key -> range.setKey(key).build(), options, random(options, client));
+        });
     }
 
     /** Transactions with a comparison that is always true, and {@code puts} puts. */
-    static RequestGenerator txns(LoadOptions options, int client, int puts) {
-        if (puts > options.keySpace()) {
-            throw new CommandException(
-                    "transactions of " + puts + " puts need as many keys, not " + options.keySpace());
-        }
-        return new KeyedRequests(EtcdMethod.TXN, key -> txn(options, key, puts), options, 0, random(options, client));
+    public static UnaryLoad txns(int puts) {
+        return new UnaryLoad((options, client) ->
+                new KeyedRequests(EtcdMethod.TXN, key -> txn(options, key, puts), options, random(options, client)));
     }
 
     /** Ranges, and puts for the rest of the percentage, in random order. */
-    static RequestGenerator mixed(LoadOptions options, int client, int readPercent, boolean serializable) {
-        RequestGenerator reads = ranges(options, client, serializable);
-        RequestGenerator writes = puts(options, client);
-        SplittableRandom random = new SplittableRandom(~options.seed() + client);
-        return new RequestGenerator() {
+    public static UnaryLoad mixed(int readPercent, boolean serializable) {
+        return new UnaryLoad((options, client) -> new RequestGenerator() {
+            private final RequestGenerator reads = ranges(serializable).requestsOf(options, client);
+            private final RequestGenerator writes = puts().requestsOf(options, client);
+            private final SplittableRandom random = new SplittableRandom(~options.seed() + client);
             private RequestGenerator last = reads;
 
             @Override
@@ -107,10 +103,14 @@ final class KeyedRequests implements RequestGenerator {
             public @Nullable String check(int length) {
                 return last.check(length);
             }
-        };
+        });
     }
 
     private static TxnRequest txn(LoadOptions options, ByteString key, int puts) {
+        if (puts > options.keySpace()) {
+            throw new CommandException(
+                    "transactions of " + puts + " puts need as many keys, not " + options.keySpace());
+        }
         TxnRequest.Builder txn = TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()
                         .setKey(key)

@@ -1,12 +1,9 @@
 package dev.rollcall.agent.bench.load;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.storage.api.Event;
-import dev.rollcall.storage.api.LeaseGrantRequest;
-import dev.rollcall.storage.api.LeaseGrantResponse;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;
 import java.util.Locale;
@@ -55,12 +52,13 @@ public final class LeaseExpiryLoad {
         if (System.nanoTime() > firstExpiryNanos.get()) {
             throw new CommandException("leases expired before all were granted: the server is too slow for so many");
         }
-        LoadRun deletions = new LoadRun(0, leases, 0);
+        LoadRun deletions = new LoadRun(0, leases, 0, () -> 0);
         try (WatchCall watch =
                 new WatchCall(connections.channel(0), KEY, RANGE_END, event -> onEvent(event, deletions))) {
             watch.awaitCreated();
             TimeUnit.NANOSECONDS.sleep(Math.max(0, firstExpiryNanos.get() - System.nanoTime()));
-            LoadRun puts = new UnaryLoad(KeyedRequests::puts).start(connections, options, Long.MAX_VALUE);
+            LoadRun puts = new LoadRun(options.clients(), Long.MAX_VALUE, options.ratePerSecond(), () -> 0);
+            KeyedRequests.puts().start(puts, connections, options);
             deletions.await(leases, progress);
             puts.stop();
             puts.await(ProgressListener.NONE);
@@ -92,12 +90,10 @@ public final class LeaseExpiryLoad {
         long now = System.nanoTime();
         long ttlS = Math.max(1, (expiryNanos - now) / NANOS_PER_S + 1);
         firstExpiryNanos.accumulateAndGet(now + ttlS * NANOS_PER_S, Math::min);
-        LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(ttlS).build();
         PutRequest.Builder put = PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8(String.format(Locale.ROOT, "%s%08d", PREFIX, number)))
                 .setValue(value);
-        return Calls.start(channel, EtcdMethod.LEASE_GRANT, grant, LeaseGrantResponse.parser())
-                .thenCompose(lease -> Calls.start(
-                        channel, EtcdMethod.PUT, put.setLease(lease.getID()).build(), PutResponse.parser()));
+        return Calls.grant(channel, ttlS)
+                .thenCompose(lease -> Calls.put(channel, put.setLease(lease).build()));
     }
 }

@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.DoubleSupplier;
 import org.HdrHistogram.Histogram;
 
 /** One run of a load: numbers its operations, waits until they are complete, and sums up what the event loops recorded. */
@@ -25,8 +26,10 @@ final class LoadRun {
     private final AtomicLong taken = new AtomicLong();
     private final AtomicLong completed = new AtomicLong();
     private final Map<EventLoop, LatencyRecorder> recorders = new ConcurrentHashMap<>();
-    private final long cpuAtStart = processCpuNanos();
-    private final long startNanos = System.nanoTime();
+    private final long cpuAtStart;
+    private final DoubleSupplier serverCpuUs;
+    private final double serverCpuAtStart;
+    private final long startNanos;
     private volatile long total;
     private volatile boolean stopped;
 
@@ -35,10 +38,14 @@ final class LoadRun {
      * @param total operations
      * @param ratePerSecond 0: no limit
      */
-    LoadRun(int clients, long total, double ratePerSecond) {
+    LoadRun(int clients, long total, double ratePerSecond, DoubleSupplier serverCpuUs) {
         this.clients = new AtomicInteger(clients);
         this.total = total;
         this.nanosPerOperation = ratePerSecond > 0 ? NANOS_PER_S / ratePerSecond : 0;
+        this.serverCpuUs = serverCpuUs;
+        this.serverCpuAtStart = serverCpuUs.getAsDouble();
+        this.cpuAtStart = processCpuNanos();
+        this.startNanos = System.nanoTime();
     }
 
     /** Returns the number of the next operation, from 0, or {@link #NONE}. */
@@ -123,12 +130,9 @@ final class LoadRun {
             errors.put(
                     clients.get() > 0 ? "no response within " + STALL_S + " s" : "not sent: connection lost", missing);
         }
-        return new LoadResult(
-                latencies.getTotalCount(),
-                Map.copyOf(errors),
-                lastNanos - startNanos,
-                latencies,
-                processCpuNanos() - cpuAtStart);
+        long cpuNanos = processCpuNanos() - cpuAtStart;
+        double serverUs = serverCpuUs.getAsDouble() - serverCpuAtStart;
+        return new LoadResult(Map.copyOf(errors), lastNanos - startNanos, latencies, cpuNanos, serverUs);
     }
 
     private static long processCpuNanos() {

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,78 +20,57 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WatchLoad implements Load {
     @Override
-    public Prepared prepare(ConnectionPool connections, LoadOptions options) throws InterruptedException {
+    public LoadResult run(ConnectionPool connections, LoadOptions options, ProgressListener progress)
+            throws InterruptedException {
         byte[] key = new byte[options.keySizeBytes()];
         KeyedRequests.writeKey(0, key, 0, key.length);
-        Watching watching = new Watching(connections, options, key);
-        for (WatchCall watch : watching.watches) {
+        int watchers = options.clients();
+        AtomicReference<@Nullable LoadRun> events = new AtomicReference<>();
+        List<WatchCall> watches = new ArrayList<>();
+        for (int i = 0; i < watchers; i++) {
+            GrpcChannel channel = connections.channel(i);
+            watches.add(
+                    new WatchCall(channel, ByteString.copyFrom(key), ByteString.EMPTY, new Watcher(channel, events)));
+        }
+        for (WatchCall watch : watches) {
             watch.awaitCreated();
         }
-        return watching;
+        LoadRun received = new LoadRun(0, options.total() * watchers, 0, connections.serverCpuUs);
+        events.set(received);
+        LoadRun puts = new LoadRun(1, options.total(), options.ratePerSecond(), () -> 0);
+        new UnaryLoad.Client(puts, connections.channel(0), new StampedPuts(key, options.valueSizeBytes())).start();
+        puts.await((done, total) -> progress.update(received.completed(), total * watchers));
+        LoadResult written = puts.result();
+        received.await(written.operations() * watchers, progress);
+        LoadResult result = received.result();
+        watches.forEach(WatchCall::close);
+        Map<String, Long> errors = new HashMap<>(result.errors());
+        written.errors().forEach((error, count) -> errors.put("put: " + error, count));
+        return new LoadResult(
+                errors, result.elapsedNanos(), result.latencies(), result.clientCpuNanos(), result.serverCpuUs());
     }
 
-    private static final class Watching implements Prepared {
-        private final ConnectionPool connections;
-        private final LoadOptions options;
-        private final byte[] key;
-        private final List<WatchCall> watches = new ArrayList<>();
-        private volatile @Nullable LoadRun events;
-
-        Watching(ConnectionPool connections, LoadOptions options, byte[] key) {
-            this.connections = connections;
-            this.options = options;
-            this.key = key;
-            for (int i = 0; i < options.clients(); i++) {
-                GrpcChannel channel = connections.channel(i);
-                watches.add(new WatchCall(
-                        channel, ByteString.copyFrom(key), ByteString.EMPTY, new WatchCall.Listener() {
-                            @Override
-                            public void onEvent(Event event) {
-                                record(channel, startNanos(event), null);
-                            }
-
-                            @Override
-                            public void onEnd(String reason) {
-                                record(channel, 0, reason);
-                            }
-                        }));
-            }
+    /** @param events empty until all watches are created */
+    private record Watcher(GrpcChannel channel, AtomicReference<@Nullable LoadRun> events)
+            implements WatchCall.Listener {
+        /** The first 8 bytes of the value say when its put started. */
+        @Override
+        public void onEvent(Event event) {
+            record(event.getKv().getValue().asReadOnlyByteBuffer().getLong(), null);
         }
 
-        private void record(GrpcChannel channel, long startNanos, @Nullable String error) {
-            LoadRun run = events;
+        @Override
+        public void onEnd(String reason) {
+            record(0, reason);
+        }
+
+        private void record(long startNanos, @Nullable String error) {
+            LoadRun run = events.get();
             if (run != null) {
                 run.recorder(channel.eventLoop()).record(startNanos, System.nanoTime(), error);
                 run.complete();
             }
         }
-
-        @Override
-        public LoadResult run(ProgressListener progress) throws InterruptedException {
-            int watchers = watches.size();
-            LoadRun received = new LoadRun(0, options.total() * watchers, 0);
-            events = received;
-            LoadRun puts = new LoadRun(1, options.total(), options.ratePerSecond());
-            new UnaryLoad.Client(puts, connections.channel(0), new StampedPuts(key, options.valueSizeBytes())).start();
-            puts.await((done, total) -> progress.update(received.completed(), total * watchers));
-            LoadResult written = puts.result();
-            received.await(written.operations() * watchers, progress);
-            LoadResult result = received.result();
-            Map<String, Long> errors = new HashMap<>(result.errors());
-            written.errors().forEach((error, count) -> errors.put("put: " + error, count));
-            return new LoadResult(
-                    result.operations(), errors, result.elapsedNanos(), result.latencies(), result.clientCpuNanos());
-        }
-
-        @Override
-        public void close() {
-            watches.forEach(WatchCall::close);
-        }
-    }
-
-    /** When the put of an event started: the first 8 bytes of its value. */
-    private static long startNanos(Event event) {
-        return event.getKv().getValue().asReadOnlyByteBuffer().getLong();
     }
 
     /** Puts of one key whose values begin with their start time. */

@@ -10,8 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.cli.CommandException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ComparisonTest {
@@ -24,23 +26,15 @@ class ComparisonTest {
     }
 
     /** A benchmark of one row with some rounds on both products, and what happens after them. */
-    private record Rounds(String what, int rounds, Samples samples, End end) implements Benchmark {
-        Rounds(String what, int rounds, End end) {
-            this(what, rounds, new Samples(), end);
-        }
-
+    private record Rounds(String what, int rounds, End end) implements Benchmark {
         @Override
-        public void run() throws InterruptedException {
+        public void run(BenchmarkContext context) throws InterruptedException {
+            Row row = context.addRow(what, ROUNDS);
             for (int round = 0; round < rounds; round++) {
-                samples.add(ROLLCALL, Metric.TIME_MS, 10 + round);
-                samples.add(ETCD, Metric.TIME_MS, 20 + round);
+                row.add(ROLLCALL, Metric.TIME_MS, 10 + round);
+                row.add(ETCD, Metric.TIME_MS, 20 + round);
             }
             end.run();
-        }
-
-        @Override
-        public List<Row> rows(@Nullable String failure) {
-            return List.of(samples.row(1, what, List.of(), ROUNDS, failure));
         }
     }
 
@@ -55,17 +49,24 @@ class ComparisonTest {
     }
 
     private Report run(Benchmark... benchmarks) {
-        return Comparison.run(List.of(benchmarks), new CompareOptions(), List.of(), new PrintWriter(log, true));
+        CompareOptions options = new CompareOptions();
+        PrintWriter writer = new PrintWriter(log, true);
+        return Comparison.run(
+                Stream.of(benchmarks).map(each -> new Comparison.Run(each, 1)).toList(),
+                options,
+                List.of(),
+                nodes -> new BenchmarkContext(
+                        options, ROLLCALL, ETCD, Path.of(""), null, writer, nodes, new ArrayList<>()));
     }
 
     private static List<String> names(Report report) {
-        return report.rows().stream().map(Row::what).toList();
+        return report.rows().stream().map(row -> row.what).toList();
     }
 
     private static List<String> unsound(Report report) {
         return report.rows().stream()
                 .filter(row -> !row.isSound())
-                .map(Row::what)
+                .map(row -> row.what)
                 .toList();
     }
 
@@ -131,9 +132,7 @@ class ComparisonTest {
 
     @Test
     void reportsErrorsOfRounds() {
-        Rounds rounds = complete("first");
-        rounds.samples().error("etcd, round 1: 3 errors");
-        Report report = run(rounds);
+        Report report = run(context -> context.addRow("first", ROUNDS).errors.add("etcd, round 1: 3 errors"));
         assertEquals(List.of("first"), unsound(report));
         assertEquals(List.of("first, 1 node(s): etcd, round 1: 3 errors"), Report.remarks(report.rows()));
     }

@@ -45,20 +45,18 @@ class ReportTest {
 
     @Test
     void tables() {
-        Samples samples = new Samples();
+        Row load =
+                new Row(3, "put", true, 3, List.of(Goal.atLeast(Metric.THROUGHPUT, 1.3), Goal.atMost(Metric.CPU, 0.6)));
         for (double each : new double[] {1_300, 900, 1_500}) {
-            samples.add(ROLLCALL, Metric.THROUGHPUT, each);
+            load.add(ROLLCALL, Metric.THROUGHPUT, each);
         }
-        samples.add(ETCD, Metric.THROUGHPUT, 1_000);
-        samples.add(ROLLCALL, Metric.CPU, 12.34);
-        samples.add(ETCD, Metric.CPU, 10);
-        samples.error("etcd, round 2: 3 errors");
-        Row load = samples.loadRow(
-                3, "put", List.of(Goal.atLeast(Metric.THROUGHPUT, 1.3), Goal.atMost(Metric.CPU, 0.6)), 3, null);
-        Samples starts = new Samples();
-        starts.add(ROLLCALL, Metric.TIME_MS, 1_000);
-        starts.add(ETCD, Metric.TIME_MS, 500);
-        Row start = starts.row(1, "start", List.of(Goal.absolute(Metric.TIME_MS, 1_200)), 1, null);
+        load.add(ETCD, Metric.THROUGHPUT, 1_000);
+        load.add(ROLLCALL, Metric.CPU, 12.34);
+        load.add(ETCD, Metric.CPU, 10);
+        load.errors.add("etcd, round 2: 3 errors");
+        Row start = new Row(1, "start", false, 1, List.of(Goal.absolute(Metric.TIME_MS, 1_200)));
+        start.add(ROLLCALL, Metric.TIME_MS, 1_000);
+        start.add(ETCD, Metric.TIME_MS, 500);
         List<Row> rows = List.of(load, start);
         assertEquals("""
             | Nodes | Load | per s | p50 ms | p99 ms | p99.9 ms | CPU us per op | MB | Goals |
@@ -75,9 +73,9 @@ class ReportTest {
 
     @Test
     void failedLoadsShowTheReason() {
-        Samples samples = new Samples();
-        samples.add(ROLLCALL, Metric.THROUGHPUT, 1_300);
-        Row row = samples.loadRow(1, "put", List.of(Goal.absolute(Metric.THROUGHPUT, 5_000)), 5, "etcd: a | b");
+        Row row = new Row(1, "put", true, 5, List.of(Goal.absolute(Metric.THROUGHPUT, 5_000)));
+        row.add(ROLLCALL, Metric.THROUGHPUT, 1_300);
+        row.fail("etcd: a | b");
         assertEquals(
                 """
                 | 1 | put | 1,300 : - · - | - | - | - | - | - | failed: etcd: a \\| b |

@@ -26,7 +26,7 @@ class LoadTest {
 
     @Test
     void putsHaveTheConfiguredSizes() throws InvalidProtocolBufferException {
-        RequestGenerator puts = KeyedRequests.puts(OPTIONS, 0);
+        RequestGenerator puts = KeyedRequests.puts().requestsOf(OPTIONS, 0);
         Set<ByteString> keys = new HashSet<>();
         for (int i = 0; i < 500; i++) {
             PutRequest put = PutRequest.parseFrom(puts.next(i, 0));
@@ -41,13 +41,14 @@ class LoadTest {
 
     @Test
     void keysDependOnSeedAndClient() {
-        RequestGenerator one = KeyedRequests.ranges(OPTIONS, 3, true);
-        RequestGenerator two = KeyedRequests.ranges(OPTIONS, 3, true);
-        RequestGenerator otherClient = KeyedRequests.ranges(OPTIONS, 4, true);
+        RequestGenerator one = KeyedRequests.ranges(true).requestsOf(OPTIONS, 3);
+        RequestGenerator two = KeyedRequests.ranges(true).requestsOf(OPTIONS, 3);
+        RequestGenerator otherClient = KeyedRequests.ranges(true).requestsOf(OPTIONS, 4);
         List<String> first = keys(one);
         assertEquals(first, keys(two));
         assertNotEquals(first, keys(otherClient));
-        assertNotEquals(first, keys(KeyedRequests.ranges(new LoadOptions(1, 100, 8, 256, 1_000, 0, 8), 3, true)));
+        assertNotEquals(
+                first, keys(KeyedRequests.ranges(true).requestsOf(new LoadOptions(1, 100, 8, 256, 1_000, 0, 8), 3)));
     }
 
     private static List<String> keys(RequestGenerator requests) {
@@ -66,7 +67,7 @@ class LoadTest {
 
     @Test
     void allKeysPutsEachKeyOnce() throws InvalidProtocolBufferException {
-        RequestGenerator puts = KeyedRequests.allKeys(OPTIONS);
+        RequestGenerator puts = KeyedRequests.allKeys().requestsOf(OPTIONS, 0);
         Set<ByteString> keys = new HashSet<>();
         for (int i = 0; i < OPTIONS.keySpace(); i++) {
             keys.add(PutRequest.parseFrom(puts.next(i, 0)).getKey());
@@ -77,7 +78,7 @@ class LoadTest {
     @Test
     void transactionsPutDifferentKeys() throws InvalidProtocolBufferException {
         LoadOptions tight = new LoadOptions(1, 1, 2, 0, 3, 0, 1);
-        RequestGenerator txns = KeyedRequests.txns(tight, 0, 3);
+        RequestGenerator txns = KeyedRequests.txns(3).requestsOf(tight, 0);
         for (int i = 0; i < 50; i++) {
             TxnRequest txn = TxnRequest.parseFrom(txns.next(i, 0));
             assertEquals(1, txn.getCompareCount());
@@ -92,7 +93,7 @@ class LoadTest {
 
     @Test
     void rangesRequireAValue() {
-        RequestGenerator ranges = KeyedRequests.ranges(OPTIONS, 0, false);
+        RequestGenerator ranges = KeyedRequests.ranges(false).requestsOf(OPTIONS, 0);
         assertEquals("the key does not exist", ranges.check(28));
         assertNull(ranges.check(300));
     }
@@ -121,7 +122,7 @@ class LoadTest {
     void reportsMissingOperations() throws InterruptedException {
         EventLoop loop = new DefaultEventLoop();
         try {
-            LoadRun run = new LoadRun(1, 3, 0);
+            LoadRun run = new LoadRun(1, 3, 0, () -> 0);
             assertEquals(0, run.take());
             run.recorder(loop).record(0, 2_000_000, null);
             run.recorder(loop).record(0, 4_000_000, null);
@@ -140,7 +141,7 @@ class LoadTest {
 
     @Test
     void operationsAreDueAtAFixedRate() {
-        LoadRun run = new LoadRun(1, 10, 100);
+        LoadRun run = new LoadRun(1, 10, 100, () -> 0);
         long first = run.dueNanos(0);
         assertEquals(10_000_000, run.dueNanos(1) - first);
         assertEquals(90_000_000, run.dueNanos(9) - first);

@@ -1,7 +1,5 @@
-package dev.rollcall.agent.bench;
+package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.bench.compare.ConsulBenchmark;
-import dev.rollcall.agent.bench.compare.SubscriberBenchmark;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,7 +18,7 @@ import picocli.CommandLine.Option;
             "  rollcall bench discovery --instances 10000 --subscribers 1000",
             "  rollcall bench discovery --consul /usr/bin/consul"
         })
-final class DiscoveryCommand extends ServersCommand {
+public final class DiscoveryCommand extends ServersCommand {
     private static final int MAX_INSTANCES = 1_000_000;
     private static final int MAX_SUBSCRIBERS = 10_000;
     private static final int MIN_REGISTRATIONS = 10;
@@ -97,11 +95,11 @@ final class DiscoveryCommand extends ServersCommand {
         if (consul != null) {
             ConsulBenchmark.Options options =
                     new ConsulBenchmark.Options(rounds, registrations, rest, changes, seconds);
-            out().print(new ConsulBenchmark(directory, rollcall, consul, options).run(err()::println));
+            out().print(new ConsulBenchmark(directory, rollcall, consul, options).run(this::log));
             return;
         }
-        try (SubscriberBenchmark benchmark = new SubscriberBenchmark(directory, rollcall, err()::println)) {
-            out().print(benchmark.run(instances, subscribers, changes));
+        try (Cluster agent = new Cluster(rollcall, 1, directory)) {
+            new SubscriberBenchmark(agent, this).run(instances, subscribers, changes);
         }
     }
 }

@@ -1,11 +1,9 @@
-package dev.rollcall.agent.bench;
+package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.bench.compare.CompareOptions;
-import dev.rollcall.agent.bench.compare.Comparison;
-import dev.rollcall.agent.bench.compare.Report;
 import dev.rollcall.agent.cli.CommandException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,7 +20,7 @@ import picocli.CommandLine.Option;
             "  rollcall bench compare --etcd /usr/bin/etcd -w markdown",
             "  rollcall bench compare --etcd /usr/bin/etcd --nodes 1 --only put-100 --rounds 3 --warm-up 50000"
         })
-final class CompareCommand extends ServersCommand {
+public final class CompareCommand extends ServersCommand {
     enum Format {
         table,
         markdown,
@@ -40,11 +38,25 @@ final class CompareCommand extends ServersCommand {
 
     @Override
     void validate() {
-        try {
-            options.validate();
-        } catch (IllegalArgumentException e) {
-            throw usage(String.valueOf(e.getMessage()));
+        options.nodes.forEach(size -> requireRange("--nodes", size, 7));
+        List<String> names = Comparison.rowNames();
+        for (String name : options.only) {
+            refuseIf(
+                    names.stream().noneMatch(row -> CompareOptions.matches(row, name)),
+                    "--only: there is no row '" + name + "', only " + String.join(", ", names));
         }
+        refuseIf(
+                options.nodes.stream().noneMatch(size -> names.stream().anyMatch(row -> options.isMeasured(row, size))),
+                "--only: " + String.join(", ", options.only) + " is not measured with these --nodes");
+        refuseIf(options.rounds < 1, "--rounds: 1 or more expected, not " + options.rounds);
+        refuseIf(options.warmUp < 0, "--warm-up: 0 or more expected, not " + options.warmUp);
+        long keySpace = options.keySpace;
+        refuseIf(keySpace < 1_000 || keySpace > 9_999_999, "--key-space: 1000 to 9999999 expected, not " + keySpace);
+        boolean validScale = options.scale > 0 && options.scale <= 1_000;
+        refuseIf(!validScale, "--scale: above 0 and up to 1000 expected, not " + options.scale);
+        refuseIf(options.trials < 1, "--trials: 1 or more expected, not " + options.trials);
+        requireRange("--keys", options.keys, 9_999_999);
+        requireRange("--leases", options.leases, 1_000_000);
     }
 
     @Override
@@ -63,7 +75,7 @@ final class CompareCommand extends ServersCommand {
         }
         String failed = report.rows().stream()
                 .filter(row -> !row.isSound())
-                .map(row -> row.what() + ", " + row.nodes() + " node(s)")
+                .map(row -> row.what + ", " + row.nodes + " node(s)")
                 .collect(Collectors.joining("; "));
         if (!failed.isEmpty()) {
             keepLogs = true;

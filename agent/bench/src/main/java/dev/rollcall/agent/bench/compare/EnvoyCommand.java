@@ -1,6 +1,5 @@
-package dev.rollcall.agent.bench;
+package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.bench.compare.EnvoyBenchmark;
 import java.io.IOException;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
@@ -10,7 +9,7 @@ import picocli.CommandLine.Option;
         name = "envoy",
         description = "Measures how soon Envoy uses a change, by xDS and by DNS, and its start with many services.",
         footer = {"", "Example: rollcall bench envoy --envoy /usr/bin/envoy"})
-final class EnvoyCommand extends ServersCommand {
+public final class EnvoyCommand extends ServersCommand {
     private static final int MAX = 20_000;
 
     @Option(names = "--envoy", paramLabel = "PATH", required = true, description = "Envoy's executable")
@@ -34,7 +33,7 @@ final class EnvoyCommand extends ServersCommand {
     @Override
     void run(Path rollcall, Path directory) throws IOException, InterruptedException {
         try (EnvoyBenchmark benchmark = new EnvoyBenchmark(directory, rollcall, envoy)) {
-            out().print(benchmark.run(changes, services, err()::println));
+            out().print(benchmark.run(changes, services, this::log));
         }
     }
 }

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.bench;
+package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.base.Interruption;
-import dev.rollcall.agent.bench.compare.Directories;
 import dev.rollcall.agent.cli.BaseCommand;
 import dev.rollcall.agent.cli.CommandException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -37,6 +37,8 @@ abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
     /** Whether the directory, with the servers' logs, is left for the user. */
     boolean keepLogs;
 
+    private final StringBuilder result = new StringBuilder();
+
     /** Checks the options before anything is created. */
     abstract void validate();
 
@@ -51,6 +53,7 @@ abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
         Interruption interruption = new Interruption(Thread.currentThread()::interrupt);
         try {
             run(rollcall, directory);
+            out().print(result);
             return 0;
         } catch (IOException e) {
             throw new CommandException("the benchmark has failed: " + e.getMessage());
@@ -62,6 +65,16 @@ abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
             }
             interruption.close();
         }
+    }
+
+    /** Names the next step on standard error. */
+    final void log(String step) {
+        err().println(step);
+    }
+
+    /** Adds a line to the result, which is printed only if the whole benchmark succeeds. */
+    final void addLine(String format, Object... values) {
+        result.append(String.format(Locale.ROOT, format, values)).append('\n');
     }
 
     /** Searches the directory of this program's jar and those above. */
