@@ -18,7 +18,6 @@ import java.util.concurrent.TimeoutException;
 public final class ExampleService {
 
     private static final int MAX_SLOW_MS = 60_000;
-    private static final int STOP_TIMEOUT_SECONDS = 30;
 
     private final Vertx vertx;
     private final String name;
@@ -37,7 +36,7 @@ public final class ExampleService {
         Vertx vertx = Vertx.vertx();
         String id = flags.text("id", name + "-1");
         HttpServer server = start(vertx, name, id, flags.number("port", 8080));
-        ShutdownHook.run(() -> server.shutdown(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        ShutdownHook.install(server);
         System.out.println(id + " is listening on port " + server.actualPort());
     }
 

@@ -37,8 +37,6 @@ public final class Gateway {
 
     static final String LOOPBACK = "127.0.0.1";
 
-    private static final int STOP_TIMEOUT_SECONDS = 30;
-
     private static final Set<HttpMethod> METHODS_WITHOUT_BODY =
             Set.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS, HttpMethod.TRACE, HttpMethod.DELETE);
 
@@ -81,7 +79,7 @@ public final class Gateway {
                 flags.text("host", LOOPBACK),
                 flags.number("port", 8000),
                 flags.text("retries", "on").equals("on"));
-        ShutdownHook.run(() -> server.shutdown(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        ShutdownHook.install(server);
         System.out.println("gateway is listening on port " + server.actualPort());
     }
 

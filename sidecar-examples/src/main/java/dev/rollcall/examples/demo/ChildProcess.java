@@ -77,18 +77,12 @@ final class ChildProcess {
     private void signal(String signal) {
         try {
             // The shell's own kill command, because a small system may have no other.
-            int exitCode = new ProcessBuilder("sh", "-c", "kill -" + signal + " " + process.pid())
-                    .inheritIO()
-                    .start()
-                    .waitFor();
-            if (exitCode != 0) {
+            ProcessBuilder kill = new ProcessBuilder("sh", "-c", "kill -" + signal + " " + process.pid());
+            if (kill.inheritIO().start().onExit().join().exitValue() != 0) {
                 throw new StepRunner.DemoFailedException("cannot send SIG" + signal + " to " + name);
             }
         } catch (IOException e) {
             throw new UncheckedIOException("cannot send SIG" + signal + " to " + name, e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new StepRunner.DemoFailedException("interrupted");
         }
     }
 
@@ -102,8 +96,10 @@ final class ChildProcess {
         process.destroyForcibly();
     }
 
-    /** Waits for the process to exit. Returns false after the timeout. */
-    boolean awaitExit(long timeoutMs) throws InterruptedException {
-        return process.waitFor(timeoutMs, TimeUnit.MILLISECONDS);
+    /** Waits for the process to exit, at most for the timeout. */
+    void awaitExit(long timeoutMs) {
+        process.onExit()
+                .completeOnTimeout(process, timeoutMs, TimeUnit.MILLISECONDS)
+                .join();
     }
 }

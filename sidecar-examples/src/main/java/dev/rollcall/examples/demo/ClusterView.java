@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,8 +24,8 @@ record ClusterView(DemoCluster cast, DemoHttpClient api, StepRunner steps) {
         return cast.all().stream()
                         .filter(Sidecar::isAgentRunning)
                         .allMatch(sidecar -> endpointsAre(sidecar, service, instances))
-                && Stream.of(cast.gatewayWithoutRetries(), cast.gatewayWithRetries())
-                        .allMatch(gateway -> api.gatewayEndpoints(gateway, service) == instances.length);
+                && cast.gateways.stream()
+                        .allMatch(gateway -> api.gatewayEndpoints(gateway.port, service) == instances.length);
     }
 
     /** Whether all running agents list the instances of these sidecars with this status. */
@@ -84,7 +83,7 @@ record ClusterView(DemoCluster cast, DemoHttpClient api, StepRunner steps) {
     }
 
     private List<Sidecar> liveVoters() {
-        return cast.voters().stream().filter(Sidecar::isAgentRunning).toList();
+        return cast.voters.stream().filter(Sidecar::isAgentRunning).toList();
     }
 
     /**

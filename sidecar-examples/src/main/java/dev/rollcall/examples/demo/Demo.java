@@ -31,7 +31,6 @@ public final class Demo {
             Example: rollcall demo --check --port 20000
             """;
 
-    private static final int DRAIN_DELAY_SECONDS = 2;
     private static final int DEFAULT_TTL_SECONDS = 5;
     private static final int MIN_TTL_SECONDS = 2;
     private static final long TERMINAL_TABLE_MS = 500;
@@ -39,6 +38,7 @@ public final class Demo {
 
     private final Settings settings;
     private final Terminal screen = new Terminal(System.out);
+    private final Vertx vertx;
     private final DemoProcesses children;
     private final DemoCluster cast;
     private final DemoHttpClient api = new DemoHttpClient();
@@ -51,14 +51,16 @@ public final class Demo {
      * @param check whether to run the steps once and exit
      * @param firstPort first of a range of consecutive ports, 0 for free ports
      * @param ttlSeconds lease TTL of each instance
-     * @param drainDelaySeconds drain delay of each agent
      */
-    record Settings(boolean check, int firstPort, int ttlSeconds, int drainDelaySeconds) {}
+    record Settings(boolean check, int firstPort, int ttlSeconds) {}
 
     private Demo(Settings settings, Path rollcallJar) throws IOException {
         this.settings = settings;
         this.children = new DemoProcesses(rollcallJar);
-        this.cast = new DemoCluster(children, settings);
+        this.vertx = Vertx.vertx(new VertxOptions()
+                .setFileSystemOptions(
+                        new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
+        this.cast = new DemoCluster(vertx, children, settings);
     }
 
     public static void main(String[] args) throws IOException, InterruptedException {
@@ -91,7 +93,7 @@ public final class Demo {
         if (ttlSeconds < MIN_TTL_SECONDS) {
             throw new IllegalArgumentException("--ttl must be at least " + MIN_TTL_SECONDS + " seconds");
         }
-        return new Settings(flags.has("check"), flags.number("port", 0), ttlSeconds, DRAIN_DELAY_SECONDS);
+        return new Settings(flags.has("check"), flags.number("port", 0), ttlSeconds);
     }
 
     private static Path rollcallJar() {
@@ -105,13 +107,8 @@ public final class Demo {
     /** Runs all steps. Returns whether they succeeded. */
     private boolean run() {
         screen.print("Logs and data: " + children.directory());
-        Vertx vertx = Vertx.vertx(new VertxOptions()
-                .setFileSystemOptions(
-                        new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
-        LoadGenerator withoutRetries = new LoadGenerator(vertx, cast.gatewayWithoutRetries());
-        LoadGenerator withRetries = new LoadGenerator(vertx, cast.gatewayWithRetries());
         StepRunner steps = new StepRunner(screen);
-        DemoScenario story = new DemoScenario(cast, settings, api, withoutRetries, withRetries, steps, screen);
+        DemoScenario story = new DemoScenario(cast, api, new ClusterView(cast, api, steps), steps, screen);
         try {
             story.startCluster();
             printExamples();
@@ -140,8 +137,8 @@ public final class Demo {
             }
             keepFiles = true;
             screen.print("FAILED: " + failure.getMessage());
-            screen.print("Requests, retries off: " + withoutRetries);
-            screen.print("Requests, retries on:  " + withRetries);
+            screen.print("Requests, retries off: " + cast.withoutRetries);
+            screen.print("Requests, retries on:  " + cast.withRetries);
             screen.print("Logs are kept in " + children.directory());
             return false;
         }
@@ -171,8 +168,8 @@ public final class Demo {
     }
 
     private void printExamples() {
-        String agent = cast.voters().get(0).clientAddress();
-        screen.print("Try:  curl http://127.0.0.1:" + cast.gatewayWithRetries() + "/orders/");
+        String agent = cast.voters.get(0).clientAddress();
+        screen.print("Try:  curl http://127.0.0.1:" + cast.withRetries.port + "/orders/");
         screen.print("      curl http://" + agent + "/v1/services");
         screen.print("      curl -N -H 'Accept: text/event-stream' http://" + agent + "/v1/services/orders");
         screen.print("      etcdctl --endpoints=" + agent + " get --prefix rollcall/");
@@ -180,7 +177,7 @@ public final class Demo {
     }
 
     private String digCommand() {
-        return "dig @127.0.0.1 -p " + cast.voters().get(0).dnsPort() + " orders.service.rollcall SRV";
+        return "dig @127.0.0.1 -p " + cast.voters.get(0).dnsPort() + " orders.service.rollcall SRV";
     }
 
     /** Runs on any exit of the process. */
@@ -193,8 +190,6 @@ public final class Demo {
             }
         } catch (IOException e) {
             System.err.println("cannot delete " + children.directory() + ": " + e.getMessage());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 }

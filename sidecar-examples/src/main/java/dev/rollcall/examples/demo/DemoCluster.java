@@ -1,6 +1,8 @@
 package dev.rollcall.examples.demo;
 
 import dev.rollcall.examples.Gateway;
+import io.vertx.core.Vertx;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -12,40 +14,41 @@ import java.util.stream.Stream;
 final class DemoCluster {
 
     static final List<String> SERVICES = List.of("orders", "payments");
+    static final Duration DRAIN_DELAY = Duration.ofSeconds(2);
 
+    /** The lease TTL of each instance. */
+    final Duration ttl;
+
+    final List<Sidecar> voters;
+
+    /** The client agents with orders-2 and orders-3. */
+    final List<Sidecar> clients;
+
+    final Sidecar laterSidecar;
+    final LoadGenerator withoutRetries;
+    final LoadGenerator withRetries;
+    final List<LoadGenerator> gateways;
     private final DemoProcesses children;
-    private final Demo.Settings settings;
-    private final List<Sidecar> voters;
-    private final List<Sidecar> clients;
-    private final Sidecar laterSidecar;
-    private final int gatewayWithoutRetries;
-    private final int gatewayWithRetries;
-
+    private final PortAllocator ports;
     private int commands;
 
-    DemoCluster(DemoProcesses children, Demo.Settings settings) {
+    DemoCluster(Vertx vertx, DemoProcesses children, Demo.Settings settings) {
         this.children = children;
-        this.settings = settings;
-        PortAllocator ports = new PortAllocator(settings.firstPort());
-        gatewayWithoutRetries = ports.allocate();
-        gatewayWithRetries = ports.allocate();
+        ttl = Duration.ofSeconds(settings.ttlSeconds());
+        ports = new PortAllocator(settings.firstPort());
+        withoutRetries = new LoadGenerator(vertx, ports.allocate(), "off");
+        withRetries = new LoadGenerator(vertx, ports.allocate(), "on");
+        gateways = List.of(withoutRetries, withRetries);
         voters = List.of(
-                new Sidecar("n1", true, "orders", "orders-1", ports),
-                new Sidecar("n2", true, "payments", "payments-1", ports),
-                new Sidecar("n3", true, "payments", "payments-2", ports));
-        clients = List.of(
-                new Sidecar("c1", false, "orders", "orders-2", ports),
-                new Sidecar("c2", false, "orders", "orders-3", ports));
-        laterSidecar = new Sidecar("c3", false, "orders", "orders-4", ports);
+                sidecar("n1", true, "orders-1"), sidecar("n2", true, "payments-1"), sidecar("n3", true, "payments-2"));
+        clients = List.of(sidecar("c1", false, "orders-2"), sidecar("c2", false, "orders-3"));
+        laterSidecar = sidecar("c3", false, "orders-4");
     }
 
-    List<Sidecar> voters() {
-        return voters;
-    }
-
-    /** Returns the client agents with orders-2 and orders-3. */
-    List<Sidecar> clients() {
-        return clients;
+    private Sidecar sidecar(String agentName, boolean voter, String instance) {
+        int clientPort = ports.allocate();
+        int peerPort = voter ? ports.allocate() : 0;
+        return new Sidecar(children, agentName, instance, clientPort, peerPort, ports.allocate(), ports.allocate());
     }
 
     /** Returns the sidecars that start first. */
@@ -59,10 +62,6 @@ final class DemoCluster {
                 .toList();
     }
 
-    Sidecar laterSidecar() {
-        return laterSidecar;
-    }
-
     Sidecar sidecarOf(String instance) {
         return all().stream()
                 .filter(sidecar -> sidecar.instance().equals(instance))
@@ -70,48 +69,22 @@ final class DemoCluster {
                 .orElseThrow();
     }
 
-    int gatewayWithoutRetries() {
-        return gatewayWithoutRetries;
-    }
-
-    int gatewayWithRetries() {
-        return gatewayWithRetries;
-    }
-
-    /** Starts an instance and its agent. */
-    void start(Sidecar sidecar) {
-        sidecar.startApp(children);
-        startAgent(sidecar);
-    }
-
-    /** Starts only the agent, to replace one that was killed while its service kept running. */
-    void startAgent(Sidecar sidecar) {
-        sidecar.startAgent(children, this, settings);
-    }
-
     /** Starts a command of {@code rollcall}. */
     ChildProcess startCommand(List<String> arguments) {
         return children.rollcall(arguments.get(0) + "-" + ++commands, arguments);
     }
 
-    void startGateways() {
-        startGateway(gatewayWithoutRetries, "off");
-        startGateway(gatewayWithRetries, "on");
-    }
-
-    private void startGateway(int port, String retries) {
-        children.example(
-                "gateway-retries-" + retries,
-                Gateway.class,
-                List.of(
-                        "--agents",
-                        voterAddresses(),
-                        "--services",
-                        String.join(",", SERVICES),
-                        "--port",
-                        "" + port,
-                        "--retries",
-                        retries));
+    /** Starts the {@link #initialSidecars} and the gateways. */
+    void start() {
+        initialSidecars().forEach(sidecar -> sidecar.start(this));
+        for (LoadGenerator gateway : gateways) {
+            List<String> flags = List.of(
+                    "--agents=" + voterAddresses(),
+                    "--services=" + String.join(",", SERVICES),
+                    "--port=" + gateway.port,
+                    "--retries=" + gateway.retries);
+            children.example("gateway-retries-" + gateway.retries, Gateway.class, flags);
+        }
     }
 
     /** Returns {@code name=peerUrl} of each voter, separated by commas. */

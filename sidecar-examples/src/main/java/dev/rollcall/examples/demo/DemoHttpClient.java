@@ -9,9 +9,9 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -34,16 +34,12 @@ final class DemoHttpClient {
     /** A cluster member; {@code term} is null while the member is unreachable. */
     record Member(String name, boolean leader, @Nullable Long term) {}
 
-    /** Returns the ids of a service's endpoints according to the agent at {@code port}; null if it does not respond. */
-    @Nullable
+    /** Returns the ids of a service's endpoints according to the agent at {@code port}; empty if it does not respond. */
     List<String> endpoints(int port, String service) {
-        JsonObject response = getObject(port, "/v1/services/" + service);
-        return response == null
-                ? null
-                : objects(response.getJsonArray("endpoints"))
-                        .map(endpoint -> endpoint.getString("id"))
-                        .sorted()
-                        .toList();
+        return list(port, "/v1/services/" + service, "endpoints")
+                .map(endpoint -> endpoint.getString("id"))
+                .sorted()
+                .toList();
     }
 
     /** Returns how many endpoints of a service the gateway at {@code port} uses; -1 if it does not respond. */
@@ -75,15 +71,12 @@ final class DemoHttpClient {
 
     /** Returns the cluster members according to the agent at {@code port}; empty if it does not respond. */
     List<Member> members(int port) {
-        String body = get(port, "/v1/members");
-        return body == null
-                ? List.of()
-                : objects(new JsonArray(body))
-                        .map(member -> new Member(
-                                member.getString("name"),
-                                Boolean.TRUE.equals(member.getBoolean("leader")),
-                                member.getLong("term")))
-                        .toList();
+        return objects(new JsonArray(Objects.requireNonNullElse(get(port, "/v1/members"), "[]")))
+                .map(member -> new Member(
+                        member.getString("name"),
+                        Boolean.TRUE.equals(member.getBoolean("leader")),
+                        member.getLong("term")))
+                .toList();
     }
 
     /**
@@ -91,14 +84,11 @@ final class DemoHttpClient {
      * first; empty if the agent does not respond.
      */
     List<String> history(int port, String service) {
-        JsonObject response = getObject(port, "/v1/services/" + service + "/history");
         List<String> events = new ArrayList<>();
-        if (response != null) {
-            objects(response.getJsonArray("events"))
-                    .forEach(event -> events.add(event.getString("instance") + " " + event.getString("event")
-                            + (event.getString("reason").isEmpty() ? "" : ": " + event.getString("reason"))));
-            Collections.reverse(events);
-        }
+        list(port, "/v1/services/" + service + "/history", "events").forEach(event -> {
+            String reason = event.getString("reason").isEmpty() ? "" : ": " + event.getString("reason");
+            events.add(0, event.getString("instance") + " " + event.getString("event") + reason);
+        });
         return events;
     }
 
@@ -108,8 +98,7 @@ final class DemoHttpClient {
      */
     @Nullable
     Double ttlRemainingSeconds(int port) {
-        JsonObject response = getObject(port, "/v1/agent");
-        return objects(response == null ? null : response.getJsonArray("services"))
+        return list(port, "/v1/agent", "services")
                 .findFirst()
                 .map(service -> service.getDouble("ttlRemaining"))
                 .orElse(null);
@@ -146,6 +135,10 @@ final class DemoHttpClient {
             Thread.currentThread().interrupt();
             return null;
         }
+    }
+
+    private Stream<JsonObject> list(int port, String path, String field) {
+        return Stream.ofNullable(getObject(port, path)).flatMap(response -> objects(response.getJsonArray(field)));
     }
 
     private static URI uri(int port, String path) {

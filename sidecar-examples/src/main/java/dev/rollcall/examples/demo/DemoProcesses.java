@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 
@@ -51,15 +52,18 @@ final class DemoProcesses {
         return start(name, List.of("-cp", absoluteClassPath(), main.getName()), arguments);
     }
 
+    /** Returns the process that was last started with this name. */
+    Optional<ChildProcess> last(String name) {
+        return started.stream().filter(child -> child.name().equals(name)).reduce((earlier, later) -> later);
+    }
+
     /** Kills all processes. */
-    void killAll() throws InterruptedException {
+    void killAll() {
         synchronized (this) {
             stopped = true;
             started.forEach(ChildProcess::kill);
         }
-        for (ChildProcess child : started) {
-            child.awaitExit(KILL_TIMEOUT_MS);
-        }
+        started.forEach(child -> child.awaitExit(KILL_TIMEOUT_MS));
     }
 
     private synchronized ChildProcess start(String name, List<String> program, List<String> arguments) {

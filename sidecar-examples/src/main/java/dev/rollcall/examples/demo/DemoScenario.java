@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The steps of the demo and the state expected after each, as reported by agents, gateways and clients. */
-final class DemoScenario {
+record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, StepRunner steps, Terminal screen) {
 
     private static final Duration CLUSTER_START_LIMIT = Duration.ofSeconds(30);
     private static final Duration ALL_RESPOND_LIMIT = Duration.ofSeconds(5);
@@ -43,39 +43,11 @@ final class DemoScenario {
     private static final int DRAIN_RATE = 100;
     private static final int REQUESTS_AROUND_DRAIN = 200;
 
-    private final DemoCluster cast;
-    private final Demo.Settings settings;
-    private final DemoHttpClient api;
-    private final ClusterView view;
-    private final LoadGenerator withoutRetries;
-    private final LoadGenerator withRetries;
-    private final StepRunner steps;
-    private final Terminal screen;
-
-    DemoScenario(
-            DemoCluster cast,
-            Demo.Settings settings,
-            DemoHttpClient api,
-            LoadGenerator withoutRetries,
-            LoadGenerator withRetries,
-            StepRunner steps,
-            Terminal screen) {
-        this.cast = cast;
-        this.settings = settings;
-        this.api = api;
-        this.view = new ClusterView(cast, api, steps);
-        this.withoutRetries = withoutRetries;
-        this.withRetries = withRetries;
-        this.steps = steps;
-        this.screen = screen;
-    }
-
     /** Starts three voters, two client agents, five instances and two gateways. */
     void startCluster() {
         screen.print("Starting five agents with one service instance each; three agents are voters.");
         long start = System.nanoTime();
-        cast.initialSidecars().forEach(cast::start);
-        cast.startGateways();
+        cast.start();
         steps.await("every agent lists orders-1..3 and payments-1..2", start, CLUSTER_START_LIMIT, () -> {
             cast.initialSidecars().forEach(this::requireAlive);
             return cast.initialSidecars().stream()
@@ -86,10 +58,8 @@ final class DemoScenario {
                 "both gateways are ready",
                 start,
                 CLUSTER_START_LIMIT,
-                () -> api.get(cast.gatewayWithoutRetries(), "/_ready") != null
-                        && api.get(cast.gatewayWithRetries(), "/_ready") != null);
-        withoutRetries.rate(DEFAULT_RATE);
-        withRetries.rate(DEFAULT_RATE);
+                () -> cast.gateways.stream().allMatch(gateway -> api.get(gateway.port, "/_ready") != null));
+        cast.gateways.forEach(gateway -> gateway.rate(DEFAULT_RATE));
         steps.await(
                 "every instance responds through both gateways",
                 ALL_RESPOND_LIMIT,
@@ -101,40 +71,36 @@ final class DemoScenario {
         screen.print("(a) Starting orders-4 and its agent: the gateways send it traffic without any configuration.");
         awaitVoters();
         long start = System.nanoTime();
-        cast.start(cast.laterSidecar());
+        cast.laterSidecar.start(cast);
         steps.await(
                 "orders-4 responds through both gateways",
                 start,
                 NEW_INSTANCE_LIMIT,
-                () -> respondsThroughBoth(cast.laterSidecar()));
+                () -> respondsThroughBoth(cast.laterSidecar));
     }
 
     /** (b) Drains an instance and stops it; no request fails. */
     void drain() {
         screen.print("(b) Draining and stopping orders-4 at " + DRAIN_RATE + " requests per second, without retries.");
         awaitVoters();
-        Sidecar leaving = cast.laterSidecar();
+        Sidecar leaving = cast.laterSidecar;
         newPhases();
-        withoutRetries.rate(DRAIN_RATE);
+        cast.withoutRetries.rate(DRAIN_RATE);
         awaitRequests(REQUESTS_AROUND_DRAIN);
 
         long start = System.nanoTime();
         CompletableFuture<Integer> drained = api.drain(leaving.clientPort());
-        steps.await(
-                "no agent and no gateway has orders-4 in its list",
-                start,
-                LIST_UPDATE_LIMIT,
-                () -> view.endpointsAreEverywhere("orders", "orders-1", "orders-2", "orders-3"));
+        awaitOrders("no agent and no gateway has orders-4 in its list", "orders-1", "orders-2", "orders-3");
         steps.await(
                 "the agent reports that orders-4 is drained",
                 start,
-                Duration.ofSeconds(settings.drainDelaySeconds()).plus(LIST_UPDATE_LIMIT),
+                DemoCluster.DRAIN_DELAY.plus(LIST_UPDATE_LIMIT),
                 drained::isDone);
         steps.require(drained.join() == 200, "the drain request returned status " + drained.join());
         stop(leaving);
 
-        awaitRequests(withoutRetries.phase().sent() + REQUESTS_AROUND_DRAIN);
-        withoutRetries.rate(DEFAULT_RATE);
+        awaitRequests(cast.withoutRetries.phase().sent.sum() + REQUESTS_AROUND_DRAIN);
+        cast.withoutRetries.rate(DEFAULT_RATE);
         endPhases(false);
     }
 
@@ -145,18 +111,14 @@ final class DemoScenario {
         awaitVoters();
         Map<String, Registration> otherRegistrations = view.otherRegistrations(victim);
         newPhases();
-        long requestedAt = System.nanoTime();
-        double ttlLeft = steps.requirePresent(
-                api.ttlRemainingSeconds(victim.clientPort()),
-                "the agent of orders-3 did not return the remaining lease TTL");
+        long expiry = leaseEnd(victim, "the agent of orders-3");
         victim.agent().kill();
         victim.app().kill();
-        long killed = System.nanoTime();
-        awaitExpiry(victim, otherRegistrations, requestedAt, ttlLeft, killed);
+        awaitExpiry(victim, otherRegistrations, expiry);
 
         screen.print("    Restarting orders-3 and its agent.");
         long restarted = System.nanoTime();
-        cast.start(victim);
+        victim.start(cast);
         endPhases(true);
         awaitRegistration(victim, otherRegistrations, restarted);
     }
@@ -165,28 +127,23 @@ final class DemoScenario {
     void killLeader() {
         awaitVoters();
         Sidecar victim = steps.requirePresent(
-                view.leader(cast.voters().size()).orElse(null), "the cluster lost its leader before the test");
+                view.leader(cast.voters.size()).orElse(null), "the cluster lost its leader before the test");
         screen.print("(d) Killing the leader " + victim.agentName() + "; its service " + victim.instance()
                 + " keeps running.");
         Map<String, Registration> otherRegistrations = view.otherRegistrations(victim);
         newPhases();
-        long requestedAt = System.nanoTime();
-        double ttlLeft = steps.requirePresent(
-                api.ttlRemainingSeconds(victim.clientPort()),
-                "the leader's agent did not return the remaining lease TTL");
+        long expiry = leaseEnd(victim, "the leader's agent");
         victim.agent().kill();
-        long killed = System.nanoTime();
         steps.await(
                 "the other voters have elected a new leader",
-                killed,
                 ELECTION_LIMIT,
                 () -> view.registered(
                         otherRegistrations,
-                        all -> view.leader(cast.voters().size() - 1).isPresent()));
-        awaitExpiry(victim, otherRegistrations, requestedAt, ttlLeft, System.nanoTime());
+                        all -> view.leader(cast.voters.size() - 1).isPresent()));
+        awaitExpiry(victim, otherRegistrations, expiry);
 
         long restarted = System.nanoTime();
-        cast.startAgent(victim);
+        victim.startAgent(cast);
         awaitRegistration(victim, otherRegistrations, restarted);
         steps.reportCheck("no other registration has changed");
         awaitVoters();
@@ -197,14 +154,14 @@ final class DemoScenario {
     void loseAgents() {
         screen.print(
                 "(e) Pausing the agents of orders-2 and orders-3, as if the network had failed; both keep running.");
-        List<Sidecar> lost = cast.clients();
+        List<Sidecar> lost = cast.clients;
         newPhases();
         long paused = System.nanoTime();
         lost.forEach(sidecar -> sidecar.agent().pause());
         steps.await(
                 "their leases have expired; every other agent keeps them as suspect",
                 paused,
-                Duration.ofSeconds(settings.ttlSeconds()).plus(EXPIRY_GRACE),
+                cast.ttl.plus(EXPIRY_GRACE),
                 () -> view.statusIsEverywhere(lost, "suspect"));
         List<BooleanSupplier> responses = lost.stream().map(this::respondsAgain).toList();
         steps.await(
@@ -227,7 +184,7 @@ final class DemoScenario {
     void external(int port) {
         screen.print("(f) Registering a database that has no agent: its definition is in the store.");
         run(
-                cast.clients().get(0),
+                cast.clients.get(0),
                 "register db --id db-1 --address 127.0.0.1 --port " + port + " --check tcp://127.0.0.1:" + port);
         steps.await(
                 "a voter has checked it, and every agent lists it",
@@ -241,16 +198,10 @@ final class DemoScenario {
         newPhases();
         Sidecar agent = cast.sidecarOf("payments-1");
         run(agent, "drain orders/orders-2 --reason new-disk");
-        steps.await(
-                "no agent and no gateway has orders-2 in its list",
-                LIST_UPDATE_LIMIT,
-                () -> view.endpointsAreEverywhere("orders", "orders-1", "orders-3"));
+        awaitOrders("no agent and no gateway has orders-2 in its list", "orders-1", "orders-3");
         run(agent, "instances orders");
         run(cast.sidecarOf("orders-3"), "drain orders/orders-2 --undo");
-        steps.await(
-                "all have it again",
-                LIST_UPDATE_LIMIT,
-                () -> view.endpointsAreEverywhere("orders", "orders-1", "orders-2", "orders-3"));
+        awaitOrders("all have it again", "orders-1", "orders-2", "orders-3");
         endPhases(false);
     }
 
@@ -268,8 +219,7 @@ final class DemoScenario {
         steps.await(
                 "orders-3 gets 8 to 12 % of 200 requests through a gateway",
                 SAMPLE_LIMIT, () -> {
-                    List<String> instances = Stream.generate(
-                                    () -> api.getObject(cast.gatewayWithoutRetries(), "/orders/"))
+                    List<String> instances = Stream.generate(() -> api.getObject(cast.withoutRetries.port, "/orders/"))
                             .limit(200)
                             .takeWhile(Objects::nonNull)
                             .map(response -> response.getString("instance"))
@@ -282,7 +232,7 @@ final class DemoScenario {
 
     /** (i) Prints the history of a service, which has the events of the previous steps. */
     void history() {
-        Sidecar agent = cast.voters().get(0);
+        Sidecar agent = cast.voters.get(0);
         screen.print(
                 "(i) Reading the history of orders. ~ marks changes of which only the latest possible time is known.");
         steps.await(
@@ -314,19 +264,15 @@ final class DemoScenario {
     }
 
     private void stop(Sidecar leaving) {
-        long start = System.nanoTime();
         leaving.app().terminate();
         steps.await(
                 "orders-4 has completed its requests and exited",
-                start,
                 MAX_REQUEST_TIME.plus(TOLERANCE),
                 () -> !leaving.app().isAlive());
-        start = System.nanoTime();
         leaving.agent().terminate();
         steps.await(
                 "its agent has revoked the lease and exited",
-                start,
-                Duration.ofSeconds(settings.drainDelaySeconds()).plus(TOLERANCE),
+                DemoCluster.DRAIN_DELAY.plus(TOLERANCE),
                 () -> !leaving.agent().isAlive()
                         && view.registered(Map.of(), all -> !all.containsKey(leaving.instance())));
         steps.require(
@@ -338,17 +284,10 @@ final class DemoScenario {
      * Waits until the record is deleted, which must happen after the remaining lease TTL and soon after one full TTL at
      * the latest.
      */
-    private void awaitExpiry(
-            Sidecar victim,
-            Map<String, Registration> otherRegistrations,
-            long requestedNanos,
-            double ttlLeft,
-            long sinceNanos) {
-        long notBefore = requestedNanos + (long) (ttlLeft * 1e9);
+    private void awaitExpiry(Sidecar victim, Map<String, Registration> otherRegistrations, long notBefore) {
         steps.await(
                 victim.instance() + " is deregistered when its lease expires",
-                sinceNanos,
-                Duration.ofSeconds(settings.ttlSeconds()).plus(EXPIRY_GRACE),
+                cast.ttl.plus(EXPIRY_GRACE),
                 () -> view.registered(otherRegistrations, all -> {
                     boolean gone = !all.containsKey(victim.instance());
                     steps.require(
@@ -356,6 +295,14 @@ final class DemoScenario {
                             victim.instance() + " was deregistered before its lease expired");
                     return gone;
                 }));
+    }
+
+    /** Returns the earliest {@link System#nanoTime} at which the lease of an instance can expire. */
+    private long leaseEnd(Sidecar victim, String agent) {
+        long requestedNanos = System.nanoTime();
+        Double left = api.ttlRemainingSeconds(victim.clientPort());
+        return requestedNanos
+                + (long) (steps.requirePresent(left, agent + " did not return the remaining lease TTL") * 1e9);
     }
 
     private void awaitRegistration(Sidecar victim, Map<String, Registration> otherRegistrations, long restartedNanos) {
@@ -366,11 +313,15 @@ final class DemoScenario {
                 () -> view.registered(otherRegistrations, all -> isPassing(all.get(victim.instance()))));
     }
 
+    private void awaitOrders(String what, String... instances) {
+        steps.await(what, LIST_UPDATE_LIMIT, () -> view.endpointsAreEverywhere("orders", instances));
+    }
+
     private void awaitVoters() {
         steps.await(
                 "all three voters are running and agree on a leader",
                 VOTERS_READY_LIMIT,
-                () -> view.leader(cast.voters().size()).isPresent());
+                () -> view.leader(cast.voters.size()).isPresent());
     }
 
     private static boolean isPassing(@Nullable Registration registration) {
@@ -384,53 +335,46 @@ final class DemoScenario {
     }
 
     private boolean respondsThroughBoth(Sidecar sidecar) {
-        return withoutRetries.responsesFrom(sidecar.instance()) > 0
-                && withRetries.responsesFrom(sidecar.instance()) > 0;
+        return cast.gateways.stream().allMatch(gateway -> gateway.responsesFrom(sidecar.instance()) > 0);
     }
 
     /** Returns whether an instance has responded through both gateways since this call. */
     private BooleanSupplier respondsAgain(Sidecar sidecar) {
-        long responsesWithoutRetries = withoutRetries.responsesFrom(sidecar.instance());
-        long responsesWithRetries = withRetries.responsesFrom(sidecar.instance());
-        return () -> withoutRetries.responsesFrom(sidecar.instance()) > responsesWithoutRetries
-                && withRetries.responsesFrom(sidecar.instance()) > responsesWithRetries;
+        long responsesWithoutRetries = cast.withoutRetries.responsesFrom(sidecar.instance());
+        long responsesWithRetries = cast.withRetries.responsesFrom(sidecar.instance());
+        return () -> cast.withoutRetries.responsesFrom(sidecar.instance()) > responsesWithoutRetries
+                && cast.withRetries.responsesFrom(sidecar.instance()) > responsesWithRetries;
     }
 
     private void awaitRequests(long count) {
         steps.await(
                 count + " requests have been sent",
                 Duration.ofSeconds(2 * REQUESTS_AROUND_DRAIN / DRAIN_RATE),
-                () -> withoutRetries.phase().sent() >= count);
+                () -> cast.withoutRetries.phase().sent.sum() >= count);
     }
 
-    private void requireNoFailure(LoadGenerator.Phase phase, String gateway) {
+    private void report(LoadGenerator.Phase phase, String gateway, boolean mayFail) {
         steps.require(
-                phase.failed() == 0,
-                gateway + ": " + phase.failed() + " of " + phase.sent() + " requests failed, last error: "
-                        + phase.lastFailure());
-        steps.reportCheck(gateway + ": " + phase.succeeded() + " requests succeeded, 0 failed");
+                mayFail || phase.failed.sum() == 0,
+                gateway + ": " + phase.failed + " of " + phase.sent + " requests failed, last error: "
+                        + phase.lastFailure);
+        steps.reportCheck(gateway + ": " + phase.succeeded + " requests succeeded, " + phase.failed + " failed");
     }
 
     /** Waits for the requests sent since {@link #newPhases}, and reports their outcome. */
     private void endPhases(boolean mayFailWithoutRetries) {
-        LoadGenerator.Phase completedWithoutRetries = withoutRetries.phase();
-        LoadGenerator.Phase completedWithRetries = withRetries.phase();
+        LoadGenerator.Phase completedWithoutRetries = cast.withoutRetries.phase();
+        LoadGenerator.Phase completedWithRetries = cast.withRetries.phase();
         newPhases();
         steps.await(
                 "every request has completed",
                 MAX_REQUEST_TIME.plus(TOLERANCE),
                 () -> completedWithoutRetries.isSettled() && completedWithRetries.isSettled());
-        if (mayFailWithoutRetries) {
-            steps.reportCheck("retries off: " + completedWithoutRetries.succeeded() + " requests succeeded, "
-                    + completedWithoutRetries.failed() + " failed");
-        } else {
-            requireNoFailure(completedWithoutRetries, "retries off");
-        }
-        requireNoFailure(completedWithRetries, "retries on");
+        report(completedWithoutRetries, "retries off", mayFailWithoutRetries);
+        report(completedWithRetries, "retries on", false);
     }
 
     private void newPhases() {
-        withoutRetries.newPhase();
-        withRetries.newPhase();
+        cast.gateways.forEach(LoadGenerator::newPhase);
     }
 }

@@ -22,7 +22,11 @@ final class LoadGenerator {
     private static final int MAX_CONNECTIONS = 2_000;
     private static final int CONNECT_TIMEOUT_MS = 5_000;
 
-    private final int gatewayPort;
+    final int port;
+
+    /** The flag of the gateway: {@code on} or {@code off}. */
+    final String retries;
+
     private final HttpClient client;
     private final Map<String, LongAdder> responsesFrom = new ConcurrentSkipListMap<>();
     private volatile double perMs;
@@ -36,36 +40,20 @@ final class LoadGenerator {
     /** Outcomes of the requests sent between two steps of the demo. */
     static final class Phase {
 
-        private final LongAdder sent = new LongAdder();
-        private final LongAdder succeeded = new LongAdder();
-        private final LongAdder failed = new LongAdder();
-        private volatile String lastFailure = "";
-
-        long sent() {
-            return sent.sum();
-        }
-
-        long succeeded() {
-            return succeeded.sum();
-        }
-
-        long failed() {
-            return failed.sum();
-        }
-
-        /** Returns the reason of the last failure. */
-        String lastFailure() {
-            return lastFailure;
-        }
+        final LongAdder sent = new LongAdder();
+        final LongAdder succeeded = new LongAdder();
+        final LongAdder failed = new LongAdder();
+        volatile String lastFailure = "";
 
         /** Whether no request is in flight; final once the next phase has started. */
         boolean isSettled() {
-            return succeeded() + failed() == sent();
+            return succeeded.sum() + failed.sum() == sent.sum();
         }
     }
 
-    LoadGenerator(Vertx vertx, int gatewayPort) {
-        this.gatewayPort = gatewayPort;
+    LoadGenerator(Vertx vertx, int port, String retries) {
+        this.port = port;
+        this.retries = retries;
         this.client = vertx.createHttpClient(
                 new HttpClientOptions().setConnectTimeout(CONNECT_TIMEOUT_MS),
                 new PoolOptions().setHttp1MaxSize(MAX_CONNECTIONS));
@@ -96,8 +84,8 @@ final class LoadGenerator {
     @Override
     public String toString() {
         Phase now = phase;
-        return now.sent() + " sent, " + now.succeeded() + " succeeded (from " + responsesFrom.keySet() + "), "
-                + now.failed() + " failed" + (now.failed() == 0 ? "" : ", last error: " + now.lastFailure());
+        return now.sent + " sent, " + now.succeeded + " succeeded (from " + responsesFrom.keySet() + "), " + now.failed
+                + " failed" + (now.failed.sum() == 0 ? "" : ", last error: " + now.lastFailure);
     }
 
     private void tick() {
@@ -114,7 +102,7 @@ final class LoadGenerator {
         counted.sent.increment();
         sent++;
         String path = sent % 3 == 0 ? "/payments" : "/orders";
-        client.request(HttpMethod.GET, gatewayPort, "127.0.0.1", path + (sent % 20 == 0 ? "/slow?ms=2000" : "/"))
+        client.request(HttpMethod.GET, port, "127.0.0.1", path + (sent % 20 == 0 ? "/slow?ms=2000" : "/"))
                 .compose(request -> request.send()
                         .compose(response -> response.body().map(body -> {
                             count(response.statusCode(), body);

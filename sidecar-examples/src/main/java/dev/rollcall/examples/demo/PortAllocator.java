@@ -13,17 +13,14 @@ final class PortAllocator {
     private final Set<Integer> allocated = new HashSet<>();
     private int next;
 
-    /** @param initialSidecars first of a range of consecutive ports, or 0 for free ports */
-    PortAllocator(int initialSidecars) {
-        this.next = initialSidecars;
+    /** @param first first of a range of consecutive ports, or 0 for free ports */
+    PortAllocator(int first) {
+        this.next = first;
     }
 
     int allocate() {
         int port = next > 0 ? next++ : free();
-        while (!allocated.add(port)) {
-            port = free();
-        }
-        return port;
+        return allocated.add(port) ? port : allocate();
     }
 
     private static int free() {

@@ -19,8 +19,8 @@ record StatusTable(DemoCluster cast, DemoHttpClient api) {
         addAgents(lines);
         lines.add("");
         lines.add(row("INSTANCE", "STATUS", "TTL LEFT", "RESPONSES", "FAILED"));
-        JsonObject statsWithoutRetries = api.getObject(cast.gatewayWithoutRetries(), "/_stats");
-        JsonObject statsWithRetries = api.getObject(cast.gatewayWithRetries(), "/_stats");
+        JsonObject statsWithoutRetries = api.getObject(cast.withoutRetries.port, "/_stats");
+        JsonObject statsWithRetries = api.getObject(cast.withRetries.port, "/_stats");
         addInstances(
                 lines,
                 Stream.of(statsWithoutRetries, statsWithRetries)
@@ -34,7 +34,7 @@ record StatusTable(DemoCluster cast, DemoHttpClient api) {
 
     private void addAgents(List<String> lines) {
         List<DemoHttpClient.Member> members = List.of();
-        for (Sidecar voter : cast.voters()) {
+        for (Sidecar voter : cast.voters) {
             if (members.isEmpty() && voter.isAgentRunning()) {
                 members = api.members(voter.clientPort());
             }
@@ -96,7 +96,7 @@ record StatusTable(DemoCluster cast, DemoHttpClient api) {
                         stats.getLong("retried"));
     }
 
-    private static String row(String initialSidecars, String second, String third, String fourth, String fifth) {
-        return String.format(Locale.ROOT, "%-12s %-14s %-9s %9s  %s", initialSidecars, second, third, fourth, fifth);
+    private static String row(String first, String second, String third, String fourth, String fifth) {
+        return String.format(Locale.ROOT, "%-12s %-14s %-9s %9s  %s", first, second, third, fourth, fifth);
     }
 }

@@ -53,10 +53,7 @@ final class StepRunner {
             require(System.nanoTime() - sinceNanos < maxNanos, "not reached within " + seconds(maxNanos) + ": " + what);
             LockSupport.parkNanos(POLL_INTERVAL_NANOS);
         }
-        report(what, System.nanoTime() - sinceNanos, limit);
-    }
-
-    private void report(String what, long elapsedNanos, Duration limit) {
+        long elapsedNanos = System.nanoTime() - sinceNanos;
         boolean inTime = elapsedNanos <= limit.toNanos();
         if (!inTime) {
             lateSteps++;
