@@ -20,7 +20,6 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParseResult;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "run",
@@ -34,9 +33,6 @@ import picocli.CommandLine.Spec;
         footer = {"", "Example: rollcall run --service web --service-port 8080 -- ./server --port 8080"})
 final class RunCommand extends LastingCommand {
     private static final List<String> OF_OWN_AGENT = List.of("--join", "--name", "--data-dir", "--listen-client-urls");
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Mixin
     private ServiceOptions service = new ServiceOptions();
@@ -73,7 +69,7 @@ final class RunCommand extends LastingCommand {
 
     @Override
     public Integer call() {
-        ParseResult parsed = spec.commandLine().getParseResult();
+        ParseResult parsed = spec().commandLine().getParseResult();
         List<String> given = parsed.originalArgs();
         List<String> command = given.subList(given.indexOf("--") + 1, given.size());
         if (!given.contains("--") || command.isEmpty() || command.get(0).isEmpty()) {
@@ -93,7 +89,7 @@ final class RunCommand extends LastingCommand {
     private Registration local(ParseResult parsed, List<String> agentFlags) {
         if (!agentFlags.isEmpty()) {
             String word = agentFlags.get(0).split("=", 2)[0];
-            String meant = Suggestions.of(spec, word);
+            String meant = Suggestions.of(spec(), word);
             throw usage(
                     !word.startsWith("-")
                             ? "'" + word + "' is no option: write the command after --"
@@ -101,13 +97,9 @@ final class RunCommand extends LastingCommand {
                                     + (meant == null ? "the flags of an agent need --join" : "try " + meant));
         }
         for (String option : OF_OWN_AGENT) {
-            if (parsed.hasMatchedOption(option)) {
-                throw usage(option + " needs --join");
-            }
+            refuseIf(parsed.hasMatchedOption(option), option + " needs --join");
         }
-        if (endpoints().size() != 1) {
-            throw usage("run needs exactly one agent, that of this host: set --endpoints");
-        }
+        refuseIf(endpoints().size() != 1, "run needs exactly one agent, that of this host: set --endpoints");
         try {
             service.validate();
         } catch (InvalidServiceException | IllegalArgumentException e) {
@@ -120,12 +112,8 @@ final class RunCommand extends LastingCommand {
         List<String> flags = new ArrayList<>(List.of("--join=" + members));
         // An agent without a name has that of its host, which other agents of this host would share.
         String name = orVariable(agentName, "ROLLCALL_NAME");
-        try {
-            flags.add("--name=" + (name != null ? name : HostName.of(Map.of()) + "-" + service.id()));
-        } catch (InvalidServiceException e) {
-            throw usage(String.valueOf(e.getMessage()));
-        }
-        CommandSpec ofService = Objects.requireNonNull(spec.mixins().get("service"));
+        flags.add("--name=" + (name != null ? name : HostName.of(Map.of()) + "-" + parse("", service::id)));
+        CommandSpec ofService = Objects.requireNonNull(spec().mixins().get("service"));
         for (OptionSpec option : parsed.matchedOptionsSet()) {
             if (ofService.findOption(option.longestName()) != null) {
                 option.originalStringValues().forEach(value -> flags.add(option.longestName() + "=" + value));
@@ -134,9 +122,7 @@ final class RunCommand extends LastingCommand {
             }
         }
         for (String refused : List.of("role", "config-file", "help", "version")) {
-            if (has(agentFlags, refused)) {
-                throw usage("--" + refused + " is not for the agent of a command");
-            }
+            refuseIf(has(agentFlags, refused), "--" + refused + " is not for the agent of a command");
         }
         if (!has(agentFlags, "log-level") && orVariable(null, "ROLLCALL_LOG_LEVEL") == null) {
             flags.add("--log-level=warn");

@@ -101,15 +101,11 @@ final class TemplateCommand extends LastingCommand {
         if (to == null && (!once || exec != null)) {
             throw usage(once ? "--exec needs --to" : "give --to, or --once to print the result");
         }
-        if (exec != null && exec.isBlank()) {
-            throw usage("--exec is empty");
-        }
+        refuseIf(exec != null && exec.isBlank(), "--exec is empty");
         if (execTimeout != null && (exec == null || execTimeout.isZero())) {
             throw usage("--exec-timeout needs --exec, and must not be 0");
         }
-        if (wait != null && once) {
-            throw usage("--wait and --once contradict each other");
-        }
+        refuseIf(wait != null && once, "--wait and --once contradict each other");
     }
 
     private InputStream open(Endpoint endpoint, String path) throws IOException {

@@ -5,9 +5,9 @@ import dev.rollcall.agent.cli.doctor.AgentReport.ClockOffset;
 import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.client.wire.Daemons;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -22,8 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -55,23 +54,14 @@ final class Collector {
     /** Agents that did not respond to the first request. They get no others, since each may take until its timeout. */
     private final Map<Endpoint, IOException> failures = new ConcurrentHashMap<>();
 
-    private final ExecutorService threads = Executors.newCachedThreadPool(new DefaultThreadFactory("doctor", true));
+    private final Executor threads = Daemons.workers("doctor");
 
-    private Collector(AgentApi api) {
+    Collector(AgentApi api) {
         this.api = api;
     }
 
     /** Returns the state of the cluster to which these agents belong. */
-    static ClusterReport collect(AgentApi api, List<Endpoint> endpoints) {
-        Collector collector = new Collector(api);
-        try {
-            return collector.collect(endpoints);
-        } finally {
-            collector.threads.shutdownNow();
-        }
-    }
-
-    private ClusterReport collect(List<Endpoint> endpoints) {
+    ClusterReport collect(List<Endpoint> endpoints) {
         Map<Endpoint, List<ListedMember>> lists = forEach(endpoints, this::members);
         List<ListedMember> members =
                 withDetails(lists.values().stream().max(MOST_INFORMATIVE).orElse(List.of())).stream()

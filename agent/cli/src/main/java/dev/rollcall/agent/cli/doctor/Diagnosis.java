@@ -34,7 +34,7 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
 
     /** Examines the cluster to which these agents belong. */
     public static Diagnosis of(AgentApi api, List<Endpoint> endpoints) {
-        ClusterReport report = DataComparison.confirmed(() -> Collector.collect(api, endpoints));
+        ClusterReport report = DataComparison.confirmed(() -> new Collector(api).collect(endpoints));
         return new Diagnosis(checks(report), report.distinctAgents());
     }
 

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli.run;
 
+import dev.rollcall.client.wire.Daemons;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -36,9 +37,7 @@ final class HeldProgram {
                 .flatMap(status -> ProcessHandle.of(status.pid()));
         HeldProgram program =
                 new HeldProgram(pid, process.map(ProcessHandle::pid).orElse(pid));
-        Thread watch = new Thread(() -> program.watch(launcher, process), "program");
-        watch.setDaemon(true);
-        watch.start();
+        Daemons.thread("program", () -> program.watch(launcher, process)).start();
         return program;
     }
 
