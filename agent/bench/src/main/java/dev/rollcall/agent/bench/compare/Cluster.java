@@ -81,10 +81,14 @@ final class Cluster implements AutoCloseable {
     void start() throws InterruptedException {
         members.stream().filter(member -> !member.isAlive()).forEach(ServerProcess::start);
         for (int i = 0; i < size(); i++) {
-            int member = i;
-            ServerProcess process = members.get(i);
-            READY.until(() -> isReady(member), () -> product + " is not ready:\n" + process.tail());
+            awaitReady(i);
         }
+    }
+
+    /** Waits until a member serves linearizable reads. */
+    void awaitReady(int member) throws InterruptedException {
+        ServerProcess process = members.get(member);
+        READY.until(() -> isReady(member), () -> product + " is not ready:\n" + process.tail());
     }
 
     private boolean isReady(int member) throws InterruptedException {

@@ -94,7 +94,8 @@ record FailoverBenchmark(boolean silent) implements Benchmark {
             leader.resume();
         } else {
             leader.awaitExit();
-            cluster.start();
+            leader.start();
+            cluster.awaitReady(position);
         }
         return downNanos;
     }
