@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.dns.DnsBalance;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.FreePorts;
 import dev.rollcall.registry.model.HostPort;
 import io.netty.buffer.ByteBufUtil;
 import java.io.IOException;
@@ -32,9 +33,9 @@ class DnsServerTest {
             ByteBufUtil.decodeHexDump("123401000001000000000000" + "03777777076578616d706c6500" + "00010001");
 
     private final Metrics metrics = new Metrics();
-    private final DatagramSocket recursor = new DatagramSocket(freePort(), InetAddress.getLoopbackAddress());
+    private final DatagramSocket recursor = new DatagramSocket(FreePorts.next(), InetAddress.getLoopbackAddress());
     private final DatagramSocket second = new DatagramSocket(0, InetAddress.getLoopbackAddress());
-    private final int port = freePort();
+    private final int port = FreePorts.next();
     private final DnsServer server = new DnsServer(
             new DnsConfig(
                     List.of(new HostPort("127.0.0.1", port)),
@@ -224,11 +225,5 @@ class DnsServerTest {
                 .filter(line -> line.startsWith(name + " "))
                 .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
                 .sum();
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket free = new ServerSocket(0)) {
-            return free.getLocalPort();
-        }
     }
 }

@@ -93,14 +93,21 @@ public final class ProxiedCluster implements AutoCloseable {
                             .getKvs()
                             .isEmpty());
         }
+        Await.until(
+                "all members are listed by name",
+                () -> members().stream().noneMatch(member -> member.getName().isEmpty()));
         ids = new long[size()];
-        for (Member member : clients.get(0)
+        for (Member member : members()) {
+            ids[Integer.parseInt(member.getName().substring(1))] = member.getId();
+        }
+    }
+
+    private List<Member> members() throws Exception {
+        return clients.get(0)
                 .getClusterClient()
                 .listMember()
                 .get(CALL_S, TimeUnit.SECONDS)
-                .getMembers()) {
-            ids[Integer.parseInt(member.getName().substring(1))] = member.getId();
-        }
+                .getMembers();
     }
 
     public int size() {

@@ -1,11 +1,9 @@
 package dev.rollcall.agent.process;
 
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.FreePorts;
 import io.etcd.jetcd.Client;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.BindException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -14,17 +12,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Three voters and a client agent on free ports of this machine. */
 public final class TestCluster implements AutoCloseable {
     public static final int VOTERS = 3;
-
-    private static final int FIRST_PORT = 10_000;
-    private static final int PORTS = 20_000;
-    private static final AtomicInteger NEXT_PORT =
-            new AtomicInteger(ThreadLocalRandom.current().nextInt(PORTS));
 
     private final HttpClient http = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
@@ -69,23 +62,9 @@ public final class TestCluster implements AutoCloseable {
                         "--listen-client-urls=http://127.0.0.1:" + clientPorts.get(VOTERS))));
     }
 
-    /**
-     * Free ports, each returned only once. Outside the range of ephemeral ports, from which a connection could take the port
-     * of a stopped member.
-     */
+    /** Returns that many {@link FreePorts}. */
     public static List<Integer> ports(int count) {
-        List<Integer> ports = new ArrayList<>();
-        while (ports.size() < count) {
-            int port = FIRST_PORT + NEXT_PORT.getAndIncrement() % PORTS;
-            try (ServerSocket free = new ServerSocket(port)) {
-                ports.add(free.getLocalPort());
-            } catch (BindException e) {
-                // The port is in use.
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
-        return ports;
+        return Stream.generate(FreePorts::next).limit(count).collect(Collectors.toList());
     }
 
     /** Starts all agents and waits until each serves linearizable reads and lists all voters by name. */

@@ -16,6 +16,7 @@ import dev.rollcall.agent.tls.TlsSettings;
 import dev.rollcall.raft.driver.DirectoryId;
 import dev.rollcall.raft.driver.HandshakeIdentity;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.FreePorts;
 import dev.rollcall.registry.fixture.TcpKeepAlive;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
@@ -200,10 +201,8 @@ class PeersTest {
         members.forEach(member -> Await.until("the state is reached", () -> member.peers.active() == 2));
     }
 
-    private static HttpUrl freeUrl() throws IOException {
-        try (ServerSocket free = new ServerSocket(0)) {
-            return HttpUrl.of("http://127.0.0.1:" + free.getLocalPort());
-        }
+    private static HttpUrl freeUrl() {
+        return HttpUrl.of("http://127.0.0.1:" + FreePorts.next());
     }
 
     private HttpUrl url(long id) {
@@ -463,10 +462,7 @@ class PeersTest {
     void usesUrlsFromHandshakeOfMovedMember() throws Exception {
         TestMember one = new TestMember(1, CLUSTER, new UUID(0, 1));
         Await.value(one.peers.listen(List.of(url(1))));
-        HttpUrl oldUrl;
-        try (ServerSocket free = new ServerSocket(0)) {
-            oldUrl = HttpUrl.of("http://127.0.0.1:" + free.getLocalPort());
-        }
+        HttpUrl oldUrl = freeUrl();
         one.peers.members(Map.of(1L, List.of(url(1)), 2L, List.of(oldUrl)));
         TestMember two = member(2);
         Await.until("the state is reached", () -> one.peers.call(2, FrameType.FORWARD, bytes("reply")));

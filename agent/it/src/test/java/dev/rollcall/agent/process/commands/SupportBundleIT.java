@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.agent.process.TestCommands;
+import dev.rollcall.registry.fixture.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -58,7 +58,8 @@ class SupportBundleIT {
                                 "--check-header=Authorization: Bearer " + SECRET))
                 .under(List.of(), Map.of("ROLLCALL_DRAIN_DELAY", "0s"))) {
             agent.start();
-            new AgentMonitor(port).awaitReady();
+            // The bundle has to contain this line, which can follow the first successful probe.
+            Await.until("the agent is ready", () -> agent.log().contains("ready to serve client requests"));
             post("/v3/kv/put", "{\"key\":\"azE=\",\"value\":\"N2h1bmRlci01dG9ybQ==\"}"); // SECRET in Base64
             Path open = directory.resolve("open.zip");
             assertEquals(0, run("support-bundle", open.toString()), output::toString);

@@ -82,6 +82,9 @@ class CatalogIT {
         Await.until(
                 "all instances are listed",
                 () -> ids(get(port, "/v1/instances")).size() == 3);
+        Await.until(
+                "the last change has arrived",
+                () -> get(port, "/v1/instances").body().contains("us-1"));
         assertNoIndex(agent, port);
         assertEquals(400, get(port, filtered("zone =")).statusCode());
         assertNoIndex(agent, port);

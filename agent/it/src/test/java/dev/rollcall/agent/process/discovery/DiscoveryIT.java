@@ -8,6 +8,7 @@ import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.FreePorts;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.options.DeleteOption;
@@ -16,7 +17,6 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -57,7 +57,7 @@ class DiscoveryIT {
     /** A client agent that registers the service. */
     private record Sidecar(String service, AgentProcess process, String url) implements AutoCloseable {
         static Sidecar start(String agent, String service) throws IOException {
-            String url = "http://127.0.0.1:" + freePort();
+            String url = "http://127.0.0.1:" + FreePorts.next();
             String join = String.join(",", List.of(cluster.url(0), cluster.url(1), cluster.url(2)))
                     .replace("http://", "");
             int port = DiscoveryIT.service.getAddress().getPort();
@@ -269,12 +269,6 @@ class DiscoveryIT {
                 .build();
         return new JsonObject(
                 HTTP.send(request, HttpResponse.BodyHandlers.ofString()).body());
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
     }
 
     private static ByteSequence bytes(String text) {

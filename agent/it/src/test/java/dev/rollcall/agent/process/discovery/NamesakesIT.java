@@ -3,6 +3,7 @@ package dev.rollcall.agent.process.discovery;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.agent.process.TestCluster;
@@ -43,6 +44,11 @@ class NamesakesIT {
             second.start();
             Await.until("the first says so", () -> first.log().contains("web/w is already registered by agent host"));
             Await.until("the second says so", () -> second.log().contains("has replaced its registration of web/w"));
+            Await.until("the voter lists both agents and the conflict", () -> {
+                String agents =
+                        new AgentMonitor(voter.clientPort()).get("/v1/agents").body();
+                return agents.split("\"id\":\"host\"", -1).length == 3 && agents.contains("web/w");
+            });
             try (RunningCommand doctor =
                     new RunningCommand(directory, List.of("doctor", "--endpoints=127.0.0.1:" + voter.clientPort()))) {
                 assertEquals(1, doctor.exitCode());

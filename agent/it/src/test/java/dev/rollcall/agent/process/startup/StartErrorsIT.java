@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.FreePorts;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import java.io.IOException;
@@ -162,10 +163,8 @@ class StartErrorsIT {
         return flags.toArray(String[]::new);
     }
 
-    private static String free() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return "http://127.0.0.1:" + socket.getLocalPort();
-        }
+    private static String free() {
+        return "http://127.0.0.1:" + FreePorts.next();
     }
 
     private static void awaitReady(String url) {
