@@ -215,7 +215,9 @@ public final class Agent {
                 connection -> OwnUsers.atMember(connection, role, config.auth().agent()));
         Discovery discovery = new Discovery(vertx, config, metrics, dns, ownAddresses, role, probes, connections.max());
         Backend own = discovery.ownBackend();
-        BackendHealth health = new BackendHealth(own, role, HEALTH_TIMEOUT, recovery::text, discovery::checkProblem);
+        FirstList firstList = new FirstList(vertx, discovery.registry().table());
+        BackendHealth health =
+                new BackendHealth(own, role, HEALTH_TIMEOUT, recovery::text, discovery::checkProblem, firstList::await);
         return new Components(role, health, probes, discovery);
     }
 
@@ -376,11 +378,11 @@ public final class Agent {
     }
 
     /**
-     * Logs the line that supervisors wait for, once the member list is complete and a linearizable read has succeeded. A learner does
-     * not serve such reads.
+     * Logs the line that supervisors wait for, once the member list is complete and {@link BackendHealth#ready} has succeeded. A
+     * learner does not serve the read of that check.
      */
     private void announceReady(Components created, long progressTimer) {
-        created.health().read(true).onComplete(read -> {
+        created.health().ready().onComplete(read -> {
             boolean learner = read.failed()
                     && created.role().holdsStore()
                     && EtcdError.NOT_SUPPORTED_FOR_LEARNER.matches(read.cause());

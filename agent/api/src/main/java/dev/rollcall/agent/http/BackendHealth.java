@@ -30,13 +30,15 @@ import org.jspecify.annotations.Nullable;
  * @param timeout timeout of each call
  * @param starting returns the progress of the startup as text for operators; null once it is complete
  * @param checkProblem returns why this agent cannot run the health checks of its services, as text for operators; null if it can
+ * @param lookups a check that fails while the agent is about to load its services
  */
 public record BackendHealth(
         @Nullable Backend backend,
         Role role,
         Duration timeout,
         Supplier<@Nullable String> starting,
-        Supplier<@Nullable String> checkProblem) {
+        Supplier<@Nullable String> checkProblem,
+        Supplier<Future<Void>> lookups) {
     /** Range request for a key that does not exist. */
     private static final byte[] LINEARIZABLE = request(false);
 
@@ -97,6 +99,11 @@ public record BackendHealth(
                     ? Future.failedFuture("this new member has not published its name to the cluster yet")
                     : Future.succeededFuture();
         });
+    }
+
+    /** Succeeds if clients can read from the store and look up services. */
+    public Future<Void> ready() {
+        return read(true).compose(read -> lookups.get());
     }
 
     /** Returns the names of the active alarms: {@code NOSPACE}, {@code CORRUPT}. */

@@ -50,7 +50,7 @@ final class HealthRoutes {
     }
 
     private List<Check> readyz() {
-        Check linearizable = new Check("linearizable_read", () -> source.read(true));
+        Check linearizable = new Check("linearizable_read", source::ready);
         Supplier<Future<Void>> vote = source.role().voteCheck();
         return source.holdsStore()
                 ? List.of(

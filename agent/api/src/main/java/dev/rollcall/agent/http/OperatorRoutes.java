@@ -3,6 +3,7 @@ package dev.rollcall.agent.http;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.http.metrics.MetricsPage;
 import dev.rollcall.agent.metrics.Metrics;
+import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
@@ -75,8 +76,8 @@ public final class OperatorRoutes {
      */
     public static Handler<HttpServerRequest> starting(
             Vertx vertx, Metrics metrics, Supplier<String> progress, Consumer<Router> apis) {
-        BackendHealth health =
-                new BackendHealth(null, new BackendHealth.Role() {}, Duration.ZERO, progress, () -> null);
+        BackendHealth health = new BackendHealth(
+                null, new BackendHealth.Role() {}, Duration.ZERO, progress, () -> null, Future::succeededFuture);
         return probesAnd(vertx, health, metrics, router -> {
             apis.accept(router);
             router.route().handler(context -> Problem.send(context, 503, "this agent is starting: " + progress.get()));

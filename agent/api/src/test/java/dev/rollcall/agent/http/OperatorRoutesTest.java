@@ -35,6 +35,7 @@ class OperatorRoutesTest {
     private volatile @Nullable String incomingSnapshot;
     private volatile @Nullable String checkProblem;
     private volatile boolean published = true;
+    private volatile Future<Void> lookups = Future.succeededFuture();
     private RouteTestServer member;
     private RouteTestServer client;
 
@@ -63,7 +64,8 @@ class OperatorRoutesTest {
                         vertx,
                         router,
                         List.of("box-7.lan", "box-7", hostName),
-                        new BackendHealth(backend, role(holdsStore), timeout, () -> starting, () -> checkProblem),
+                        new BackendHealth(
+                                backend, role(holdsStore), timeout, () -> starting, () -> checkProblem, () -> lookups),
                         metrics,
                         new MemberList(backend, this::status)));
     }
@@ -225,6 +227,15 @@ class OperatorRoutesTest {
         assertEquals(
                 "[-]linearizable_read failed: etcdserver: no leader\n",
                 member.get("/readyz/linearizable_read").body());
+    }
+
+    @Test
+    void onlyReadinessDependsOnLookups() throws Exception {
+        lookups = Future.failedFuture("no list");
+        assertEquals(503, member.get("/readyz").status());
+        assertEquals(503, client.get("/readyz").status());
+        assertEquals(200, member.get("/health").status());
+        assertEquals(200, member.get("/livez").status());
     }
 
     @Test
