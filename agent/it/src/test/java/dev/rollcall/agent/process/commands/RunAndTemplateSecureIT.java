@@ -63,7 +63,7 @@ class RunAndTemplateSecureIT {
                 agent.kill();
                 Await.until("a heartbeat fails", () -> run.err().contains("cannot renew"));
                 agent.start();
-                Await.until("a heartbeat succeeds", () -> run.err().contains("again\n"));
+                Await.until("a heartbeat succeeds", () -> run.err().contains("the agent accepts the heartbeats"));
                 Await.until("the list is current", () -> template.err().contains("current again"));
 
                 run.signal("TERM");
