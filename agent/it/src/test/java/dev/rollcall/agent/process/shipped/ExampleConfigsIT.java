@@ -107,12 +107,12 @@ class ExampleConfigsIT {
     @Test
     void promtoolAcceptsTargets() throws Exception {
         Program.assume("promtool");
-        agent.put("scraped", "s1", "10.0.0.7", 9100, "canary");
+        agent.put("scraped", "s1", "127.0.0.7", 9100, "canary");
         awaitVisible("scraped", "s1");
         Path file = Files.writeString(directory.resolve("promtool.yml"), prometheusConfig());
         String targets = Program.run(
                 0, List.of("promtool", "check", "service-discovery", "--timeout=10s", file.toString(), "services"));
-        assertTrue(targets.contains("\"__address__\": \"10.0.0.7:9100\""), targets);
+        assertTrue(targets.contains("\"__address__\": \"127.0.0.7:9100\""), targets);
         assertTrue(targets.contains("\"__meta_rollcall_tags\": \",canary,\""), targets);
         assertTrue(targets.contains("\"service\": \"scraped\"") && targets.contains("\"instance\": \"s1\""), targets);
     }
