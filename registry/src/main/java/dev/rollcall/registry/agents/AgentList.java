@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongSupplier;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param maxBytes limit of the memory of one list
  */
-@API(status = API.Status.INTERNAL)
 public record AgentList(KeyValue store, LongSupplier nowMs, long maxBytes) {
     private static final int ENTRY_BYTES = 220;
     private static final Comparator<Entry> ORDER = Comparator.comparing(
@@ -93,7 +91,7 @@ public record AgentList(KeyValue store, LongSupplier nowMs, long maxBytes) {
     }
 
     private static Entry entry(Run<AgentRecord> run) {
-        String claimant = AgentRecord.isTrusted(run.key()) ? "" : KeyBudget.ownerOf(run.key());
+        String claimant = run.isTrusted() ? "" : KeyBudget.ownerOf(run.key());
         return new Entry(run.content(), run.isAlive(), claimant, run.state() == State.HANDED_OVER);
     }
 

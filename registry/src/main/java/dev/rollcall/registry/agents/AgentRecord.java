@@ -12,7 +12,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * @param vanished when its lease was found to have expired; null before
  * @param conflicts its instances, as {@code service/id}, that another agent has registered
  */
-@API(status = API.Status.INTERNAL)
 public record AgentRecord(
         String id,
         String address,
@@ -98,11 +96,6 @@ public record AgentRecord(
             json.put("conflicts", new JsonArray(conflicts));
         }
         return vanished == null ? json : json.put("vanished", vanished.toString());
-    }
-
-    /** Whether only voters and operators may write a key. Any other record is a claim of the user of a service. */
-    static boolean isTrusted(String key) {
-        return key.startsWith(prefixOf("")) || key.startsWith(prefixOf("rollcall-voter"));
     }
 
     /** Returns null if a value is no record. Any client of the store may have written it. */

@@ -44,6 +44,11 @@ final class AgentRuns<T> {
             return state != State.VANISHED;
         }
 
+        /** Whether only voters and operators may write its key. Any other record is a claim of the user of a service. */
+        boolean isTrusted() {
+            return key.startsWith(AgentRecord.prefixOf("")) || key.startsWith(AgentRecord.prefixOf("rollcall-voter"));
+        }
+
         boolean isListed(long nowMs) {
             return isAlive()
                     || vanished == null

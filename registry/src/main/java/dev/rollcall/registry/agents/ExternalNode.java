@@ -10,7 +10,6 @@ import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param address empty while it is unknown
  */
-@API(status = API.Status.INTERNAL)
 public record ExternalNode(String name, String address, NodeState state) {
     public static final String PREFIX = "rollcall/nodes/";
 

@@ -24,14 +24,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The hosts of the cluster: agents, members without a record, and external nodes. It follows their keys only while it is used, so
  * that other agents have no cost. Thread-safe.
  */
-@API(status = API.Status.INTERNAL)
 public final class NodeList {
     /** Longer than any blocking query. */
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(12);
@@ -172,17 +170,13 @@ public final class NodeList {
                 byName.put(server.name(), agents.hosts.describe(member, loop.currentTimeMillis()));
             }
             agents.hosts.addTo(byName, loop.currentTimeMillis(), withoutAgent::containsKey);
-            byName.merge(
-                    self.get().name(),
-                    self.get(),
-                    (stored, own) -> new Host(own.name(), own.address(), own.agent(), own.state(), stored.revision()));
+            Host own = self.get();
+            long revision = byName.getOrDefault(own.name(), own).revision();
+            byName.put(own.name(), new Host(own.name(), own.address(), own.agent(), own.state(), revision));
             withoutAgent.forEach(byName::putIfAbsent);
-            return new Nodes(
-                    Collections.unmodifiableSortedMap(byName),
-                    servers,
-                    Math.max(agents.changedAt, external.changedAt),
-                    changes,
-                    agents.hosts.isFull() || external.hosts.isFull());
+            long changedAt = Math.max(agents.changedAt, external.changedAt);
+            boolean incomplete = agents.hosts.isFull() || external.hosts.isFull();
+            return new Nodes(Collections.unmodifiableSortedMap(byName), servers, changedAt, changes, incomplete);
         }
     }
 

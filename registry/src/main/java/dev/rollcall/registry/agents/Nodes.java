@@ -6,7 +6,6 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.NodeState;
 import java.util.List;
 import java.util.SortedMap;
-import org.apiguardian.api.API;
 
 /**
  * The hosts of a cluster at one point in time.
@@ -17,7 +16,6 @@ import org.apiguardian.api.API;
  * @param changes increases with each change
  * @param incomplete whether hosts are missing, because the list has reached its limit in bytes
  */
-@API(status = API.Status.INTERNAL)
 public record Nodes(
         SortedMap<String, Nodes.Host> byName,
         List<Nodes.Server> servers,

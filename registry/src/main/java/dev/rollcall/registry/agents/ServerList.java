@@ -12,11 +12,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the member list for a few seconds, because each read asks all members for their status. Thread-safe. */
-@API(status = API.Status.INTERNAL)
 public final class ServerList {
     static final long REFRESH_MS = 5_000;
 
@@ -25,7 +23,7 @@ public final class ServerList {
 
     private final Supplier<Future<JsonArray>> members;
     private final LongSupplier nanoTime;
-    private @Nullable Future<List<Server>> reading;
+    private Future<List<Server>> reading = Future.succeededFuture();
     private @Nullable List<Server> known;
     private long knownNanos;
 
@@ -50,20 +48,16 @@ public final class ServerList {
 
     /** Reads the members again, unless that is being done. */
     synchronized Future<List<Server>> refresh() {
-        Future<List<Server>> current = reading;
-        if (current == null || current.isComplete()) {
-            current =
-                    members.get().map(ServerList::parse).transform(read -> Future.succeededFuture(keep(read.result())));
-            reading = current;
+        if (reading.isComplete()) {
+            reading = members.get().map(ServerList::parse).otherwiseEmpty().map(this::keep);
         }
-        return current;
+        return reading;
     }
 
     private synchronized List<Server> keep(@Nullable List<Server> read) {
-        List<Server> kept = read != null ? read : known != null ? known : List.of();
-        known = kept;
+        known = read != null ? read : known != null ? known : List.of();
         knownNanos = nanoTime.getAsLong();
-        return kept;
+        return known;
     }
 
     private static List<Server> parse(JsonArray rows) {

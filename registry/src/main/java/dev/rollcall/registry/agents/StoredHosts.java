@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -25,7 +26,7 @@ final class StoredHosts {
 
     /** Among users, a name belongs to a running agent, then to a trusted one, then to the one that has claimed it first. */
     private static final Comparator<Run<Claim>> FIRST_CLAIM = Comparator.comparing((Run<Claim> run) -> !run.isAlive())
-            .thenComparing(run -> !AgentRecord.isTrusted(run.key()))
+            .thenComparing(run -> !run.isTrusted())
             .thenComparingLong(run -> run.content().since());
 
     private final AgentRuns<Claim> runs;
@@ -88,8 +89,7 @@ final class StoredHosts {
     void addTo(Map<String, Host> byName, long nowMs, Predicate<String> reserved) {
         Map<String, Run<Claim>> best = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         runs.listed(nowMs)
-                .filter(run -> AgentRecord.isTrusted(run.key())
-                        || !reserved.test(run.content().name()))
+                .filter(run -> run.isTrusted() || !reserved.test(run.content().name()))
                 .sorted(FIRST_CLAIM)
                 .forEach(run -> best.merge(run.content().name(), run, StoredHosts::laterOfOneUser));
         best.values().forEach(run -> byName.putIfAbsent(run.content().name(), host(run)));
@@ -104,29 +104,23 @@ final class StoredHosts {
 
     /** Returns a member as its record describes it. A voter may have any user, but only a trusted record gives it another address. */
     Host describe(Host member, long nowMs) {
-        return named(member.name())
-                .filter(run -> run.isListed(nowMs))
-                .filter(run ->
-                        AgentRecord.isTrusted(run.key()) || !run.content().client())
-                .min(Comparator.comparing((Run<Claim> run) -> !AgentRecord.isTrusted(run.key()))
+        Optional<Run<Claim>> best = named(member.name())
+                .filter(run -> run.isListed(nowMs)
+                        && (run.isTrusted() || !run.content().client()))
+                .min(Comparator.comparing((Run<Claim> run) -> !run.isTrusted())
                         .thenComparing(run -> !run.isAlive())
                         .thenComparing(run -> run.content().client())
-                        .thenComparing(run -> run.content().started(), Comparator.reverseOrder()))
-                .map(run -> {
-                    Host stored = host(run);
-                    return AgentRecord.isTrusted(run.key()) && !stored.address().isEmpty()
-                            ? stored
-                            : new Host(
-                                    member.name(), member.address(), stored.agent(), stored.state(), stored.revision());
-                })
-                .orElse(member);
+                        .thenComparing(run -> run.content().started(), Comparator.reverseOrder()));
+        Host stored = best.map(StoredHosts::host).orElse(member);
+        return best.filter(Run::isTrusted).isPresent() && !stored.address().isEmpty()
+                ? stored
+                : new Host(member.name(), member.address(), stored.agent(), stored.state(), stored.revision());
     }
 
     /** Returns the keys with the name of a listed host whose agent has vanished, or that are claims which have not got that name. */
     List<String> obsoleteKeys(Host listed) {
         return named(listed.name())
-                .filter(run ->
-                        !run.isAlive() || (!AgentRecord.isTrusted(run.key()) && run.revision() != listed.revision()))
+                .filter(run -> !run.isAlive() || (!run.isTrusted() && run.revision() != listed.revision()))
                 .map(Run::key)
                 .toList();
     }

@@ -26,19 +26,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Follows the keys of all agents while this one is elected. When the lease of an agent has expired, it adds the time to its
  * record, and deletes that after an hour, or when the agent runs again. Thread-safe.
  */
-@API(status = API.Status.INTERNAL)
 public final class VanishedAgents {
     /** Maximum number of vanished agents of one user that stay listed. */
     public static final int MAX_VANISHED = 10_000;
 
-    private static final long CALL_TIMEOUT_MS = 5_000;
     private static final long SWEEP_MS = 60_000;
 
     /** Agents that have lost their lease in an outage get some time to return without a write for each. */
@@ -181,7 +178,7 @@ public final class VanishedAgents {
             sweeping = false;
             return;
         }
-        loop.withTimeout(CALL_TIMEOUT_MS, writes.remove().get()).onComplete(result -> {
+        loop.timed(writes.remove().get()).onComplete(result -> {
             // The store can refuse the keys of one user, and accept those of the others.
             if (result.failed() && !(result.cause() instanceof KeyValueException refused && refused.isFull())) {
                 writes.clear();
@@ -207,10 +204,8 @@ public final class VanishedAgents {
     }
 
     private Future<KeyValue.TxnResult> writeIfVanished(String key, long revision, Op write) {
-        return store.txn(
-                List.of(new Compare(key, revision), new Compare(key + AgentRecord.ALIVE, 0)),
-                List.of(write),
-                List.of());
+        List<Compare> unchanged = List.of(new Compare(key, revision), new Compare(key + AgentRecord.ALIVE, 0));
+        return store.txn(unchanged, List.of(write), List.of());
     }
 
     /** Returns the estimated memory of the agents that are followed. Any thread. */

@@ -45,15 +45,7 @@ public record DnsAnswer(
      */
     @Deprecated(since = "0.2.0")
     public DnsAnswer(int status, String name, RecordType type, List<DnsRecord> answers, List<DnsRecord> additional) {
-        this(
-                DnsResponseCode.valueOf(status),
-                name,
-                type.wireType(),
-                answers.stream()
-                        .map(answer -> answer.withAddressFrom(additional))
-                        .toList(),
-                0,
-                null);
+        this(DnsResponseCode.valueOf(status), name, type.wireType(), DnsRecord.linked(answers, additional), 0, null);
     }
 
     /** @deprecated use {@link #code} */
@@ -137,9 +129,7 @@ public record DnsAnswer(
                 .put("RA", false)
                 .put("AD", false)
                 .put("CD", false)
-                .put(
-                        "Question",
-                        new JsonArray().add(new JsonObject().put("name", name).put("type", type.intValue())))
+                .put("Question", JsonArray.of(JsonObject.of("name", name, "type", type.intValue())))
                 .put("Answer", answer);
         if (authority != null) {
             json.put("Authority", new JsonArray().add(json(authority.name(), authority)));
@@ -148,10 +138,7 @@ public record DnsAnswer(
     }
 
     private static JsonObject json(String owner, DnsRecord dnsRecord) {
-        return new JsonObject()
-                .put("name", owner)
-                .put("type", dnsRecord.type().intValue())
-                .put("TTL", dnsRecord.raw().timeToLive())
-                .put("data", dnsRecord.data());
+        long ttl = dnsRecord.raw().timeToLive();
+        return JsonObject.of("name", owner, "type", dnsRecord.type().intValue(), "TTL", ttl, "data", dnsRecord.data());
     }
 }

@@ -41,7 +41,7 @@ public record DnsRecord(
 
     private static DnsRecord parse(String name, DnsRecordType type, int ttlSeconds, String data) {
         if (type.equals(DnsRecordType.CNAME)) {
-            return name(name, type, ttlSeconds, data, null);
+            return name(name, type, ttlSeconds, data);
         }
         String[] fields = data.split(" ", -1);
         if (type.equals(DnsRecordType.SRV) && fields.length == 4) {
@@ -49,7 +49,7 @@ public record DnsRecord(
             for (int field = 0; field < 3; field++) {
                 content.writeShort(Integer.parseInt(fields[field]));
             }
-            return of(name, type, ttlSeconds, data, writeName(fields[3], content), null);
+            return of(name, type, ttlSeconds, data, writeName(fields[3], content));
         }
         DnsRecord parsed = address(name, ttlSeconds, data);
         if (parsed == null || !parsed.type().equals(type)) {
@@ -58,13 +58,19 @@ public record DnsRecord(
         return parsed;
     }
 
-    /** Returns this record with the address of its target, if the candidates contain it. */
-    DnsRecord withAddressFrom(List<DnsRecord> candidates) {
-        return candidates.stream()
-                .filter(candidate -> data.endsWith(" " + candidate.name()))
-                .findFirst()
-                .map(found -> new DnsRecord(raw, data, found))
-                .orElse(this);
+    /** Returns the records with the addresses of their targets, if the candidates contain them. */
+    static List<DnsRecord> linked(List<DnsRecord> records, List<DnsRecord> candidates) {
+        return records.stream()
+                .map(one -> candidates.stream()
+                        .filter(candidate -> one.data.endsWith(" " + candidate.name()))
+                        .findFirst()
+                        .map(one::withAddress)
+                        .orElse(one))
+                .toList();
+    }
+
+    DnsRecord withAddress(@Nullable DnsRecord ofTarget) {
+        return new DnsRecord(raw, data, ofTarget);
     }
 
     /** @deprecated use {@link DnsRawRecord#timeToLive} of {@link #raw} */
@@ -73,16 +79,10 @@ public record DnsRecord(
         return (int) raw.timeToLive();
     }
 
-    private static DnsRecord of(
-            String name,
-            DnsRecordType type,
-            int ttlSeconds,
-            String data,
-            ByteBuf content,
-            @Nullable DnsRecord address) {
+    private static DnsRecord of(String name, DnsRecordType type, int ttlSeconds, String data, ByteBuf content) {
         ByteBuf kept = Unpooled.unreleasableBuffer(
                 Unpooled.wrappedBuffer(ByteBufUtil.getBytes(content)).asReadOnly());
-        return new DnsRecord(new DefaultDnsRawRecord(name, type, ttlSeconds, kept), data, address);
+        return new DnsRecord(new DefaultDnsRawRecord(name, type, ttlSeconds, kept), data, null);
     }
 
     /** Returns the owner name, with the final dot. */
@@ -106,7 +106,7 @@ public record DnsRecord(
             return null;
         }
         DnsRecordType type = address.length == 4 ? DnsRecordType.A : DnsRecordType.AAAA;
-        return of(name, type, ttlSeconds, canonical(address), Unpooled.wrappedBuffer(address), null);
+        return of(name, type, ttlSeconds, canonical(address), Unpooled.wrappedBuffer(address));
     }
 
     /** Returns the canonical text of an IP address, so that equal addresses have equal text. */
@@ -115,17 +115,16 @@ public record DnsRecord(
     }
 
     /** Returns a record whose data is a name: CNAME, NS or PTR. */
-    static DnsRecord name(String name, DnsRecordType type, int ttlSeconds, String target, @Nullable DnsRecord address) {
-        return of(name, type, ttlSeconds, target, writeName(target, Unpooled.buffer()), address);
+    static DnsRecord name(String name, DnsRecordType type, int ttlSeconds, String target) {
+        return of(name, type, ttlSeconds, target, writeName(target, Unpooled.buffer()));
     }
 
-    static DnsRecord service(
-            String name, int ttlSeconds, int weight, int port, String target, @Nullable DnsRecord address) {
+    static DnsRecord service(String name, int ttlSeconds, int weight, int port, String target) {
         // All instances have the same priority; clients distribute load by weight.
         int share = Math.max(0, Math.min(MAX_WEIGHT, weight));
         ByteBuf content = Unpooled.buffer().writeShort(0).writeShort(share).writeShort(port);
         String data = "0 " + share + " " + port + " " + target;
-        return of(name, DnsRecordType.SRV, ttlSeconds, data, writeName(target, content), address);
+        return of(name, DnsRecordType.SRV, ttlSeconds, data, writeName(target, content));
     }
 
     /** Returns a TXT record. A text longer than 255 bytes is split into several strings. */
@@ -138,7 +137,7 @@ public record DnsRecord(
             content.writeByte(length).writeBytes(bytes, at, length);
             at += length;
         } while (at < bytes.length);
-        return of(name, DnsRecordType.TXT, ttlSeconds, text, content, null);
+        return of(name, DnsRecordType.TXT, ttlSeconds, text, content);
     }
 
     static DnsRecord startOfAuthority(String name, int ttlSeconds, String server, String mailbox, long serial) {
@@ -151,14 +150,14 @@ public record DnsRecord(
             content.writeInt(time);
             data.append(' ').append(time);
         }
-        return of(name, DnsRecordType.SOA, ttlSeconds, data.toString(), content, null);
+        return of(name, DnsRecordType.SOA, ttlSeconds, data.toString(), content);
     }
 
     /** Returns the response to queries of type ANY (RFC 8482, section 4.2). */
     static DnsRecord any(String name, int ttlSeconds) {
         ByteBuf content = Unpooled.buffer().writeByte(ANY_REFUSED.length());
         ByteBufUtil.writeAscii(content, ANY_REFUSED);
-        return of(name, HINFO, ttlSeconds, "\"" + ANY_REFUSED + "\" \"\"", content.writeByte(0), null);
+        return of(name, HINFO, ttlSeconds, "\"" + ANY_REFUSED + "\" \"\"", content.writeByte(0));
     }
 
     /** Whether a host name can be encoded in a DNS message. */

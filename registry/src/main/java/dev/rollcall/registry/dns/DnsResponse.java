@@ -86,10 +86,8 @@ public final class DnsResponse extends DefaultDnsRecordEncoder {
         for (int i = 0; i < answers && answers == count; i++) {
             DnsRecord next = answer.answer(i);
             if (next.address() != null) {
-                int target = targets[i]
-                        - start
-                        - next.raw().content().readableBytes()
-                        + (next.type().equals(DnsRecordType.SRV) ? SRV_TARGET_AT : 0);
+                int dataAt = targets[i] - start - next.raw().content().readableBytes();
+                int target = dataAt + (next.type().equals(DnsRecordType.SRV) ? SRV_TARGET_AT : 0);
                 if (!add(next.address(), target)) {
                     break;
                 }
@@ -119,11 +117,8 @@ public final class DnsResponse extends DefaultDnsRecordEncoder {
 
     /** Returns the offset of the zone name, which is the end of the name in the question. */
     private static int zoneAt(DnsQuery query, DnsRecord soa) {
-        return HEADER_BYTES
-                + query.question().length
-                - TYPE_AND_CLASS_BYTES
-                - soa.name().length()
-                - 1;
+        int nameEnd = HEADER_BYTES + query.question().length - TYPE_AND_CLASS_BYTES;
+        return nameEnd - soa.name().length() - 1;
     }
 
     private boolean add(DnsRecord next, int at) {

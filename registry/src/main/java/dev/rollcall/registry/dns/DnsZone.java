@@ -30,6 +30,7 @@ public final class DnsZone {
     private static final int MAX_NAME_LABELS = 6;
 
     private final String domain;
+    private final String serverName;
     private final String serviceSuffix;
     private final EndpointGroup noEndpoints;
     /** Stands for endpoints that the table may have left out, because of its memory limit. */
@@ -56,6 +57,7 @@ public final class DnsZone {
     @API(status = API.Status.INTERNAL)
     public DnsZone(String domain, DnsBalance balance) {
         this.domain = domain + ".";
+        this.serverName = "ns." + this.domain;
         this.serviceSuffix = SERVICE + "." + this.domain;
         this.noEndpoints = new EndpointGroup(List.of(), serviceSuffix);
         this.unknown = new EndpointGroup(List.of(), serviceSuffix);
@@ -127,14 +129,11 @@ public final class DnsZone {
         if (instances.isEmpty()) {
             return null;
         }
-        List<DnsRecord> names = EndpointGroup.onDemand(
-                question.type().equals(DnsRecordType.PTR) ? instances : List.of(),
-                instance -> DnsRecord.name(
-                        question.name(),
-                        DnsRecordType.PTR,
-                        question.ttlSeconds(),
-                        EndpointGroup.instanceName(instance, serviceSuffix),
-                        null));
+        List<Instance> named = question.type().equals(DnsRecordType.PTR) ? instances : List.of();
+        List<DnsRecord> names = EndpointGroup.onDemand(named, instance -> {
+            String target = EndpointGroup.instanceName(instance, serviceSuffix);
+            return DnsRecord.name(question.name(), DnsRecordType.PTR, question.ttlSeconds(), target);
+        });
         return existing(question, question.name(), new RecordSet(names));
     }
 
@@ -143,7 +142,7 @@ public final class DnsZone {
         if (name.equals(domain)) {
             return existing(question, domain, new RecordSet(apexRecords(question)));
         }
-        if (name.equals(serverName())) {
+        if (name.equals(serverName)) {
             return existing(question, domain, new RecordSet(serverRecords(question.ttlSeconds(), question.type())));
         }
         List<String> labels = labels(name);
@@ -175,16 +174,15 @@ public final class DnsZone {
     /** Whether a name of this domain is in another datacenter, or is one of the servers. Another Consul knows these better. */
     @API(status = API.Status.INTERNAL)
     public boolean isOfOtherCluster(String name, String ownDatacenter) {
-        if (!contains(name) || name.equals(domain) || name.equals(serverName())) {
+        if (!contains(name) || name.equals(domain) || name.equals(serverName)) {
             return false;
         }
         List<String> labels = labels(name);
         int kind = NodeNames.kindAt(labels);
         int datacenter = kind < 0 ? datacenterAt(labels) : kind + 1;
         int service = labels.lastIndexOf(SERVICE);
-        return (datacenter > 0
-                        && datacenter < labels.size()
-                        && !labels.get(datacenter).equals(ownDatacenter))
+        boolean named = datacenter > 0 && datacenter < labels.size();
+        return (named && !labels.get(datacenter).equals(ownDatacenter))
                 || (service > 0 && labels.get(service - 1).equals(QueryData.SERVERS));
     }
 
@@ -208,7 +206,8 @@ public final class DnsZone {
         if (question.type().equals(DnsRecordType.NS)) {
             List<DnsRecord> addresses = serverRecords(ttl, null);
             DnsRecord address = addresses.isEmpty() ? null : addresses.get(0);
-            return List.of(DnsRecord.name(domain, DnsRecordType.NS, ttl, serverName(), address));
+            return List.of(
+                    DnsRecord.name(domain, DnsRecordType.NS, ttl, serverName).withAddress(address));
         }
         return List.of();
     }
@@ -302,15 +301,11 @@ public final class DnsZone {
         return data.service(ServiceNamesCache.service(label)).incomplete();
     }
 
-    private String serverName() {
-        return "ns." + domain;
-    }
-
     /** Returns the addresses of this name server; of all types if {@code type} is null. */
     private List<DnsRecord> serverRecords(int ttlSeconds, @Nullable DnsRecordType type) {
         List<DnsRecord> records = new ArrayList<>();
         for (String literal : serverAddresses) {
-            DnsRecord address = DnsRecord.address(serverName(), ttlSeconds, literal);
+            DnsRecord address = DnsRecord.address(serverName, ttlSeconds, literal);
             if (address != null && (type == null || address.type().equals(type))) {
                 records.add(address);
             }
@@ -319,12 +314,8 @@ public final class DnsZone {
     }
 
     private DnsRecord authority(Question question, String owner) {
-        return DnsRecord.startOfAuthority(
-                owner,
-                question.ttlSeconds(),
-                serverName(),
-                "hostmaster." + domain,
-                question.data().serial());
+        long serial = question.data().serial();
+        return DnsRecord.startOfAuthority(owner, question.ttlSeconds(), serverName, "hostmaster." + domain, serial);
     }
 
     /** Returns the answer for an existing name, which may have no records of the requested type. */
@@ -333,12 +324,8 @@ public final class DnsZone {
         List<DnsRecord> answers = question.type().equals(DnsRecordType.ANY) && records.isEmpty()
                 ? List.of(DnsRecord.any(domain, question.ttlSeconds()))
                 : records;
-        return new DnsAnswer(
-                DnsResponseCode.NOERROR,
-                question.name(),
-                question.type(),
-                answers,
-                found.first(question.rotation()),
-                answers.isEmpty() ? authority(question, zone) : null);
+        int first = found.first(question.rotation());
+        DnsRecord authority = answers.isEmpty() ? authority(question, zone) : null;
+        return new DnsAnswer(DnsResponseCode.NOERROR, question.name(), question.type(), answers, first, authority);
     }
 }

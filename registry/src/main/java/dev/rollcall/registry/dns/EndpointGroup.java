@@ -212,12 +212,10 @@ final class EndpointGroup {
         if (endpoints.stream().anyMatch(instance -> DnsRecord.addressBytes(instance.address()) != null)) {
             return RecordSet.EMPTY;
         }
-        return distinct(
-                instance -> DnsRecord.isDomainName(instance.address())
-                        ? DnsRecord.name(
-                                serviceSuffix, DnsRecordType.CNAME, ttlSeconds, withFinalDot(instance.address()), null)
-                        : null,
-                alias -> DnsQuery.normalizedName(alias.data()));
+        Function<Instance, @Nullable DnsRecord> aliasOf = instance -> DnsRecord.isDomainName(instance.address())
+                ? DnsRecord.name(serviceSuffix, DnsRecordType.CNAME, ttlSeconds, withFinalDot(instance.address()))
+                : null;
+        return distinct(aliasOf, alias -> DnsQuery.normalizedName(alias.data()));
     }
 
     private @Nullable DnsRecord service(Instance instance, int weight, int ttlSeconds) {
@@ -227,7 +225,8 @@ final class EndpointGroup {
             return null;
         }
         String target = address == null ? withFinalDot(instance.address()) : name;
-        return DnsRecord.service(serviceSuffix, ttlSeconds, weight, instance.port(), target, address);
+        return DnsRecord.service(serviceSuffix, ttlSeconds, weight, instance.port(), target)
+                .withAddress(address);
     }
 
     static String instanceName(Instance instance, String serviceSuffix) {

@@ -42,10 +42,9 @@ final class TableNames implements DnsCatalog {
                 byte[] address = NetUtil.createByteArrayFromIpAddressString(instance.address());
                 if (address != null) {
                     String canonical = DnsRecord.canonical(address);
+                    String key = canonical.equals(instance.address()) ? instance.address() : canonical;
                     instances
-                            .computeIfAbsent(
-                                    canonical.equals(instance.address()) ? instance.address() : canonical,
-                                    ignored -> new ArrayList<>(1))
+                            .computeIfAbsent(key, ignored -> new ArrayList<>(1))
                             .add(instance);
                 }
             }

@@ -5,6 +5,7 @@ import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.local.RenewedLease;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -33,7 +34,6 @@ public final class RecorderElection {
     public static final String KEY = "rollcall/history-recorder";
 
     private static final Logger LOG = LoggerFactory.getLogger(RecorderElection.class);
-    private static final long CALL_TIMEOUT_MS = 5_000;
 
     /** Half of the default TTL of an instance, within which another agent has to check the external services. */
     private static final int TTL_SECONDS = 5;
@@ -46,7 +46,7 @@ public final class RecorderElection {
     private static final long MAX_TERM_MS = 300_000;
 
     private final EventLoopExecutor loop;
-    private final KeyValue store;
+    private final TimedStore store;
     private final String key;
     private final String agent;
     private final Delay delay;
@@ -75,15 +75,11 @@ public final class RecorderElection {
         }
     }
 
-    public RecorderElection(EventLoopExecutor loop, KeyValue store, String agent, Delay delay) {
-        this(loop, store, KEY, agent, delay);
-    }
-
     public RecorderElection(EventLoopExecutor loop, KeyValue store, String key, String agent, Delay delay) {
         this.key = key;
         this.loop = loop;
         this.backoff = new Backoff(50, 5_000, loop.random());
-        this.store = store;
+        this.store = new TimedStore(loop, store);
         this.agent = agent;
         this.delay = delay;
         this.lease = new RenewedLease(loop, store, this::restart);
@@ -176,17 +172,13 @@ public final class RecorderElection {
             resign();
         }
         loop.cancel(candidacyTimer);
-        candidacyTimer = -1;
-        if (pair == null) {
-            candidacyTimer = loop.after(delay.next(loop.random(), store.spreadMs()), this::stand);
-        }
+        long spreadMs = store.untimed().spreadMs();
+        candidacyTimer = pair == null ? loop.after(delay.next(loop.random(), spreadMs), this::stand) : -1;
     }
 
     /** Whether this agent has no store while others have one. Those run all the time, and have to reach the external services. */
     private Future<Boolean> shouldYield() {
-        return member.getAsBoolean()
-                ? Future.succeededFuture(false)
-                : loop.withTimeout(CALL_TIMEOUT_MS, membersAreAgents.get());
+        return member.getAsBoolean() ? Future.succeededFuture(false) : loop.timed(membersAreAgents.get());
     }
 
     private void stand() {
@@ -224,9 +216,7 @@ public final class RecorderElection {
             return;
         }
         lease.grant(TTL_SECONDS)
-                .compose(ignored -> loop.withTimeout(
-                        CALL_TIMEOUT_MS,
-                        store.txn(List.of(new Compare(key, 0)), List.of(new Put(key, agent, lease.id())), List.of())))
+                .compose(ignored -> store.txn(List.of(new Compare(key, 0)), List.of(new Put(key, agent, lease.id()))))
                 .onComplete(result -> {
                     if (closed || result.failed() || !result.result().succeeded()) {
                         lease.revoke();

@@ -38,6 +38,8 @@ public class ExternalChecker {
     private static final Logger LOG = LoggerFactory.getLogger(ExternalChecker.class);
 
     private static final long REVIEW_MS = 2_000;
+    private static final String EVICTED =
+            "the external services exceed the limits of this agent: deregister some, or give the voters more memory";
 
     /** Half of the smallest limit of any agent. Below it, registrations need not know the limit. */
     private static final long PUBLISH_BYTES = 2 << 20;
@@ -124,14 +126,8 @@ public class ExternalChecker {
 
         Term(Compare elected) {
             this.elected = elected;
-            this.mirror = KeyMirror.ofRange(
-                    loop,
-                    StoreSource.ofPrefix(store, ExternalService.PREFIX),
-                    (at, changes) -> {
-                        changes.forEach(this::apply);
-                        reached(at);
-                    },
-                    Listed::new);
+            StoreSource definitions = StoreSource.ofPrefix(store, ExternalService.PREFIX);
+            this.mirror = KeyMirror.ofRange(loop, definitions, this::changed, Listed::new);
             mirror.start();
             loop.after(REVIEW_MS, this::review);
         }
@@ -163,6 +159,11 @@ public class ExternalChecker {
                         .forEach(Term.this::abandon);
                 reached(at);
             }
+        }
+
+        private void changed(long at, List<Change> changes) {
+            changes.forEach(this::apply);
+            reached(at);
         }
 
         private void reached(long at) {
@@ -217,11 +218,7 @@ public class ExternalChecker {
                 drop(key);
             }
             List<String> evicted = budget.put(key, service.heapBytes());
-            for (String other : evicted) {
-                leaveOut(
-                        other,
-                        "the external services exceed the limits of this agent: deregister some, or give the voters more memory");
-            }
+            evicted.forEach(other -> leaveOut(other, EVICTED));
             if (evicted.contains(key)) {
                 return;
             }
@@ -295,12 +292,9 @@ public class ExternalChecker {
         private void expire(String service, String id) {
             String name = service + "/" + id;
             LOG.warn("{}: deregistered, because it has been critical for too long", name);
-            services.deregister(service, id, "", this::write)
-                    .onFailure(cause -> LOG.warn(
-                            "{} is not deregistered: {}; run 'rollcall deregister {}'",
-                            name,
-                            cause.getMessage(),
-                            name));
+            Future<Void> gone = services.deregister(service, id, "", this::write);
+            gone.onFailure(cause -> LOG.warn(
+                    "{} is not deregistered: {}; run 'rollcall deregister {}'", name, cause.getMessage(), name));
         }
     }
 }

@@ -6,11 +6,11 @@ import dev.rollcall.registry.local.RequestFailedException;
 import dev.rollcall.registry.local.RequestFailedException.Kind;
 import dev.rollcall.registry.local.StoreWriter;
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.CompareAndRetry;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Delete;
-import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Put;
 import io.vertx.core.Future;
@@ -23,11 +23,10 @@ import java.util.function.UnaryOperator;
 
 /** Changes the records of hosts without an agent, and their copies in the services on them. Thread-safe. */
 public class ExternalNodes {
-    private static final long CALL_TIMEOUT_MS = 5_000;
     private static final CompareAndRetry RETRY = ExternalServices.retry("the node");
 
     private final EventLoopExecutor loop;
-    private final KeyValue store;
+    private final TimedStore store;
     private final ExternalServices services;
 
     /** @param revision of the last change; 0 if the key does not exist */
@@ -36,16 +35,14 @@ public class ExternalNodes {
     /** @param store reads the records */
     public ExternalNodes(EventLoopExecutor loop, KeyValue store, ExternalServices services) {
         this.loop = loop;
-        this.store = store;
+        this.store = new TimedStore(loop, store);
         this.services = services;
     }
 
     public Future<Stored> find(String name) {
-        return loop.call(() -> loop.withTimeout(
-                        CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(ExternalNode.key(name))), List.of()))
-                .map(read -> read.found().stream()
-                        .map(pair -> new Stored(Optional.ofNullable(ExternalNode.decode(pair)), pair.modRevision()))
-                        .findFirst()
+        return loop.call(() -> store.find(ExternalNode.key(name))
+                .map(found -> found.map(
+                                pair -> new Stored(Optional.ofNullable(ExternalNode.decode(pair)), pair.modRevision()))
                         .orElse(new Stored(Optional.empty(), 0))));
     }
 
@@ -63,21 +60,19 @@ public class ExternalNodes {
             }
             String key = ExternalNode.key(name);
             Op write = changed.<Op>map(node -> new Put(key, node.encode(), 0)).orElse(new Delete(key));
+            List<Compare> unchanged = List.of(new Compare(key, stored.revision()));
             return (stored.revision() == 0 ? requireRoom() : Future.<Void>succeededFuture())
-                    .compose(room -> loop.withTimeout(
-                            CALL_TIMEOUT_MS,
-                            writer.write(List.of(new Compare(key, stored.revision())), List.of(write))))
+                    .compose(room -> loop.timed(writer.write(unchanged, List.of(write))))
                     .compose(result -> CompareAndRetry.ifWritten(result.succeeded(), result.revision()));
         })));
     }
 
     private Future<Void> requireRoom() {
+        String full = "there are " + ExternalNode.MAX + " external nodes already: deregister some";
         return loop.call(() -> services.count(ExternalNode.PREFIX))
                 .compose(keys -> keys < ExternalNode.MAX
                         ? Future.succeededFuture()
-                        : Future.failedFuture(new RequestFailedException(
-                                Kind.CONFLICT,
-                                "there are " + ExternalNode.MAX + " external nodes already: deregister some")));
+                        : Future.failedFuture(new RequestFailedException(Kind.CONFLICT, full)));
     }
 
     /**

@@ -7,6 +7,7 @@ import dev.rollcall.registry.local.RequestFailedException;
 import dev.rollcall.registry.local.RequestFailedException.Kind;
 import dev.rollcall.registry.local.StoreWriter;
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.CheckTags;
@@ -24,7 +25,6 @@ import dev.rollcall.registry.port.CompareAndRetry;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Delete;
-import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
@@ -40,6 +40,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -54,18 +55,17 @@ public class ExternalServices {
     /** The reason in the record of an instance that no agent checks. */
     static final String UNCHECKED = "not checked: its definition is invalid or exceeds the limits of external services";
 
-    private static final long CALL_TIMEOUT_MS = 5_000;
     private static final long TABLE_TIMEOUT_MS = 2_000;
     private static final int ATTEMPTS = 10;
 
     private final EventLoopExecutor loop;
-    private final KeyValue store;
+    private final TimedStore store;
     private final EndpointTable table;
 
     /** @param store reads definitions and records */
     public ExternalServices(EventLoopExecutor loop, KeyValue store, EndpointTable table) {
         this.loop = loop;
-        this.store = store;
+        this.store = new TimedStore(loop, store);
         this.table = table;
     }
 
@@ -118,7 +118,6 @@ public class ExternalServices {
         KeyBudget budget = new KeyBudget(Long.MAX_VALUE, 2 * ExternalService.MAX);
         return scan(ExternalService.PREFIX, keys, one -> {
                     if (wanted.test(one)) {
-
                         found.put(one.key(), Entry.of(one));
                         budget.put(one.key(), 0).forEach(found::remove);
                     }
@@ -133,7 +132,7 @@ public class ExternalServices {
 
     Future<Long> count(String prefix) {
         KeyValue.Range all = new KeyValue.Range(prefix, prefix + Character.MAX_VALUE, 1, true, 0, false);
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.sample(all, 0)).map(KeyValue.Sample::keys);
+        return loop.timed(store.untimed().sample(all, 0)).map(KeyValue.Sample::keys);
     }
 
     /** Returns a definition, if there is a valid one. */
@@ -143,7 +142,7 @@ public class ExternalServices {
 
     /** Passes on the valid definitions below a prefix. Only those with a matching key are decoded. */
     public Future<KeyValue.Scan> scan(String prefix, Predicate<String> keys, Consumer<ExternalService> valid) {
-        return loop.call(() -> loop.withTimeout(CALL_TIMEOUT_MS, store.scan(prefix, false, page -> {
+        return loop.call(() -> loop.timed(store.untimed().scan(prefix, false, page -> {
             for (Pair pair : page) {
                 ExternalService one = keys.test(pair.key()) ? decodeOrNull(pair) : null;
                 if (one != null) {
@@ -191,12 +190,11 @@ public class ExternalServices {
             Stored stored, Function<@Nullable ExternalService, ExternalService> define, StoreWriter writer) {
         Instance earlier = stored.instance();
         requireExternal(earlier);
-        ExternalService before = decodeOrNull(stored.definition());
+        Pair defined = stored.definition();
+        ExternalService before = decodeOrNull(defined);
         ExternalService external = define.apply(before);
         String value = external.encode();
-        if (earlier != null
-                && stored.definition() != null
-                && stored.definition().value().equals(value)) {
+        if (earlier != null && defined != null && defined.value().equals(value)) {
             return Future.succeededFuture(earlier);
         }
         Instance instance = external.instanceAfter(earlier);
@@ -211,28 +209,22 @@ public class ExternalServices {
     }
 
     private static void requireExternal(@Nullable Instance stored) {
-        if (stored != null && stored.details().imported()) {
-            throw new RequestFailedException(
-                    Kind.CONFLICT,
-                    stored.service() + "/" + stored.id() + " is imported from "
-                            + stored.agent().id() + ": change it there");
-        }
         if (stored != null && !stored.details().external()) {
-            throw new RequestFailedException(
-                    Kind.CONFLICT,
-                    stored.service() + "/" + stored.id() + " is not external: the agent "
-                            + stored.agent().id()
-                            + " has registered it. Use another id, drain it, or deregister it at that agent");
+            String agent = stored.agent().id();
+            String problem = stored.details().imported()
+                    ? " is imported from " + agent + ": change it there"
+                    : " is not external: the agent " + agent
+                            + " has registered it. Use another id, drain it, or deregister it at that agent";
+            throw new RequestFailedException(Kind.CONFLICT, stored.service() + "/" + stored.id() + problem);
         }
     }
 
     /** Reads all definitions only if a limit is near. */
     private Future<Void> requireRoom(ExternalService added) {
-        Future<Long> limit = loop.withTimeout(
-                        CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(LIMIT_KEY)), List.of()))
-                .map(read -> read.found().isEmpty()
+        Future<Long> limit = store.find(LIMIT_KEY)
+                .map(found -> found.isEmpty()
                         ? Long.MAX_VALUE
-                        : Math.max(0, Long.parseLong(read.found().get(0).value())))
+                        : Math.max(0, Long.parseLong(found.get().value())))
                 .otherwise(Long.MAX_VALUE);
         return count(ExternalService.PREFIX)
                 .compose(keys -> limit.compose(maxBytes -> keys < ExternalService.MAX && maxBytes == Long.MAX_VALUE
@@ -263,14 +255,10 @@ public class ExternalServices {
             record = InstanceRequests.keepRequest(stored.record().value(), record);
         }
         String endpoint = InstanceRecord.endpointKey(instance.service(), instance.id());
+        String target = InstanceRecord.encodeEndpoint(instance).encode();
         return new ArrayList<>(List.of(
                 new Put(InstanceRecord.instanceKey(instance.service(), instance.id()), record, 0),
-                instance.isEndpoint() && instance.port() != 0
-                        ? new Put(
-                                endpoint,
-                                InstanceRecord.encodeEndpoint(instance).encode(),
-                                0)
-                        : new Delete(endpoint)));
+                instance.isEndpoint() && instance.port() != 0 ? new Put(endpoint, target, 0) : new Delete(endpoint)));
     }
 
     /**
@@ -283,10 +271,8 @@ public class ExternalServices {
             if (stored.definition() == null) {
                 requireExternal(stored.instance());
                 if (stored.instance() == null) {
-                    throw new RequestFailedException(
-                            Kind.UNKNOWN,
-                            "there is no external instance " + service + "/" + id
-                                    + ": 'rollcall instances' lists the ids");
+                    String unknown = "there is no external instance " + service + "/" + id;
+                    throw new RequestFailedException(Kind.UNKNOWN, unknown + ": 'rollcall instances' lists the ids");
                 }
             }
             List<Op> writes = drain(stored, user);
@@ -301,13 +287,10 @@ public class ExternalServices {
         if (instance == null || !instance.details().external()) {
             return new ArrayList<>();
         }
-        InstanceDetails details = instance.details();
-        return writesOf(
-                stored,
-                instance.withStatus(Status.DRAINING)
-                        .withDetails(details.withReason("deregistration requested")
-                                .withUsers(InstanceUsers.of(details.users().registration(), user))
-                                .withOverride(InstanceOverride.NONE)));
+        InstanceUsers users = InstanceUsers.of(instance.details().users().registration(), user);
+        InstanceDetails details = instance.details().withUsers(users).withOverride(InstanceOverride.NONE);
+        Instance draining = instance.withStatus(Status.DRAINING);
+        return writesOf(stored, draining.withDetails(details.withReason("deregistration requested")));
     }
 
     /** Returns the external instances that this agent's table holds. */
@@ -381,21 +364,15 @@ public class ExternalServices {
     private Future<Stored> read(String service, String id) {
         String definition = ExternalService.key(service, id);
         String record = InstanceRecord.instanceKey(service, id);
-        return loop.withTimeout(
-                        CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(definition), new Get(record)), List.of()))
-                .map(read -> new Stored(service, id, pair(read, definition), pair(read, record)));
-    }
-
-    private static @Nullable Pair pair(KeyValue.TxnResult read, String key) {
-        return read.found().stream()
-                .filter(pair -> pair.key().equals(key))
-                .findFirst()
-                .orElse(null);
+        return store.get(definition, record).map(read -> {
+            Map<String, Pair> found = read.found().stream().collect(Collectors.toMap(Pair::key, pair -> pair));
+            return new Stored(service, id, found.get(definition), found.get(record));
+        });
     }
 
     /** Returns the revision of the write. */
     private Future<Long> write(Stored stored, List<Op> writes, StoreWriter writer) {
-        return loop.withTimeout(CALL_TIMEOUT_MS, writer.write(stored.unchanged(), writes))
+        return loop.timed(writer.write(stored.unchanged(), writes))
                 .compose(result -> CompareAndRetry.ifWritten(result.succeeded(), result.revision()));
     }
 

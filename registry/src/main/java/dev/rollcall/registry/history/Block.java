@@ -6,6 +6,7 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -78,12 +79,10 @@ record Block(String service, long sequence, long timeMs, int events) {
     }
 
     static String encode(List<HistoryEvent> events) {
-        JsonArray array = new JsonArray();
-        events.forEach(event -> array.add(event.encode()));
-        return array.encode();
+        return new JsonArray(events.stream().map(HistoryEvent::encode).toList()).encode();
     }
 
-    /** Decodes the events of a block, oldest first. Ignores what is not an event, because any client can write. */
+    /** Decodes the events of a block, newest first. Ignores what is not an event, because any client can write. */
     static List<HistoryEvent> decode(String value) {
         List<HistoryEvent> events = new ArrayList<>();
         if (value.length() > MAX_VALUE_LENGTH) {
@@ -98,6 +97,7 @@ record Block(String service, long sequence, long timeMs, int events) {
         } catch (DecodeException | InvalidServiceException | IllegalArgumentException foreign) {
             // The events before this one are complete.
         }
+        Collections.reverse(events);
         return events;
     }
 }

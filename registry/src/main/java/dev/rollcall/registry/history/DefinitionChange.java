@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.StringJoiner;
-import java.util.stream.Stream;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Describes how zone, weight, named ports, tags and metadata of an instance have changed. */
@@ -26,14 +26,12 @@ final class DefinitionChange {
         if (!before.tags().equals(now.tags())) {
             text.add("tags from " + shown(tags(before, now)) + " to " + shown(tags(now, before)));
         }
-        Stream.concat(before.meta().keySet().stream(), now.meta().keySet().stream())
-                .distinct()
-                .sorted()
-                .forEach(key -> add(
-                        text,
-                        "metadata " + shown(key),
-                        before.meta().get(key),
-                        now.meta().get(key)));
+        Set<String> keys = new TreeSet<>(before.meta().keySet());
+        keys.addAll(now.meta().keySet());
+        for (String key : keys) {
+            String value = now.meta().get(key);
+            add(text, "metadata " + shown(key), before.meta().get(key), value);
+        }
         return PlainText.escape(text.toString());
     }
 

@@ -1,10 +1,9 @@
 package dev.rollcall.registry.history;
 
 import dev.rollcall.registry.history.HistoryReader.Query;
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
@@ -12,6 +11,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +27,7 @@ final class EarlierLosses {
     /** Leases that are lost together expire within their TTL, which is seldom longer. */
     private static final long WINDOW_MS = 60_000;
 
-    private final RangeReader reader;
+    private final TimedStore store;
     private final HistoryReader history;
     private final EndpointTable table;
     private final long nowMs;
@@ -35,24 +36,23 @@ final class EarlierLosses {
 
     private long lostBytes;
 
-    EarlierLosses(EventLoopExecutor loop, KeyValue store, HistoryReader history, EndpointTable table) {
-        this.nowMs = loop.currentTimeMillis();
-        this.reader = new RangeReader(loop, store);
+    EarlierLosses(HistoryReader history, EndpointTable table) {
+        this.nowMs = history.loop().currentTimeMillis();
+        this.store = new TimedStore(history.loop(), history.store());
         this.history = history;
         this.table = table;
     }
 
     /** Completes the table, which must be ready. */
     Future<Void> restore() {
-        return readEvents().compose(ignored -> {
+        Future<Void> read = table.snapshot().holdsAll()
+                ? readEvents(null, Long.MAX_VALUE)
+                : inTurn(table.snapshot().withoutEndpoints(), service -> readEvents(service, Long.MAX_VALUE));
+        return read.compose(ignored -> {
             Map<String, List<HistoryEvent>> services = last.values().stream()
                     .filter(EarlierLosses::isLoss)
                     .collect(Collectors.groupingBy(event -> event.change().service()));
-            Future<Void> restored = Future.succeededFuture();
-            for (List<HistoryEvent> losses : services.values()) {
-                restored = restored.compose(previous -> restore(losses));
-            }
-            return restored;
+            return inTurn(services.values(), this::restore);
         });
     }
 
@@ -61,27 +61,22 @@ final class EarlierLosses {
                 && event.change().status().getsTraffic();
     }
 
-    private Future<Void> readEvents() {
-        if (table.snapshot().holdsAll()) {
-            return readEvents(null, Long.MAX_VALUE);
+    private static <T> Future<Void> inTurn(Iterable<T> items, Function<T, Future<Void>> step) {
+        Future<Void> done = Future.succeededFuture();
+        for (T item : items) {
+            done = done.compose(previous -> step.apply(item));
         }
-        Future<Void> read = Future.succeededFuture();
-        for (String service : table.snapshot().withoutEndpoints()) {
-            read = read.compose(previous -> readEvents(service, Long.MAX_VALUE));
-        }
-        return read;
+        return done;
     }
 
     private Future<Void> readEvents(@Nullable String service, long before) {
         long sinceMs = nowMs - EndpointTable.MAX_SUSPECT_MS;
-        return history.read(new Query(service, null, sinceMs, Long.MAX_VALUE, before, HistoryReader.MAX_EVENTS))
-                .compose(result -> {
-                    result.events()
-                            .forEach(event -> last.putIfAbsent(event.change().key(), event));
-                    return result.next() == 0 || last.size() >= HistoryMemory.MAX_ENTRIES
-                            ? Future.succeededFuture()
-                            : readEvents(service, result.next());
-                });
+        Query query = new Query(service, null, sinceMs, Long.MAX_VALUE, before, HistoryReader.MAX_EVENTS);
+        return history.read(query).compose(result -> {
+            result.events().forEach(event -> last.putIfAbsent(event.change().key(), event));
+            boolean done = result.next() == 0 || last.size() >= HistoryMemory.MAX_ENTRIES;
+            return done ? Future.succeededFuture() : readEvents(service, result.next());
+        });
     }
 
     /** @param losses the expirations of one service, newest first */
@@ -106,8 +101,7 @@ final class EarlierLosses {
 
     /** Whether an operator has confirmed that the lost instances are gone. */
     private Future<Boolean> isConfirmed(String service) {
-        return reader.get(InstanceRecord.INSTANCES + service)
-                .map(result -> !result.found().isEmpty());
+        return store.find(InstanceRecord.INSTANCES + service).map(Optional::isPresent);
     }
 
     /**
@@ -116,7 +110,7 @@ final class EarlierLosses {
      */
     private Future<Map<Instance, Long>> lostAfter(String service, long revision) {
         Map<Instance, Long> lost = new HashMap<>();
-        return reader.read(HistoryLoader.instances(service + "/", revision), pair -> {
+        return store.read(HistoryLoader.instances(service + "/", revision), pair -> {
                     HistoryEvent event = last.get(pair.key());
                     Instance instance = InstanceTracker.decode(pair);
                     if (instance != null

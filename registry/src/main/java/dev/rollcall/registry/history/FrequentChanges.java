@@ -16,13 +16,15 @@ final class FrequentChanges {
     private long cleanedMs;
 
     /** The changes of one instance since a time. */
-    private static final class Period {
-        private final long beginMs;
-        private int events;
-        private @Nullable HistoryEvent combined;
+    private record Period(
+            long beginMs, int events, @Nullable HistoryEvent combined) {
+        boolean isOver(long nowMs) {
+            return nowMs - beginMs >= PERIOD_MS;
+        }
 
-        private Period(long beginMs) {
-            this.beginMs = beginMs;
+        Period plus(HistoryEvent event) {
+            HistoryEvent all = combined == null ? event : combined.plus(event);
+            return new Period(beginMs, events + 1, events < MAX_EVENTS ? null : all);
         }
     }
 
@@ -36,7 +38,7 @@ final class FrequentChanges {
     HistoryEvent combine(HistoryEvent event) {
         long nowMs = event.timeMs();
         if (nowMs - cleanedMs >= PERIOD_MS) {
-            periods.values().removeIf(period -> isOver(period, nowMs));
+            periods.values().removeIf(period -> period.isOver(nowMs));
             cleanedMs = nowMs;
         }
         String name = event.change().service() + "/" + event.change().instance();
@@ -44,18 +46,8 @@ final class FrequentChanges {
         if (period == null && periods.size() >= HistoryMemory.MAX_ENTRIES) {
             return null;
         }
-        if (period == null || isOver(period, nowMs)) {
-            period = new Period(nowMs);
-            periods.put(name, period);
-        }
-        if (++period.events <= MAX_EVENTS) {
-            return null;
-        }
-        period.combined = period.combined == null ? event : period.combined.plus(event);
-        return period.combined;
-    }
-
-    private static boolean isOver(Period period, long nowMs) {
-        return nowMs - period.beginMs >= PERIOD_MS;
+        Period next = (period == null || period.isOver(nowMs) ? new Period(nowMs, 0, null) : period).plus(event);
+        periods.put(name, next);
+        return next.combined();
     }
 }

@@ -5,6 +5,7 @@ import dev.rollcall.registry.election.RecorderElection;
 import dev.rollcall.registry.election.RecorderElection.Delay;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.registry.table.EndpointTable;
@@ -16,7 +17,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +37,7 @@ public final class History {
     private static final long UNKNOWN = -1;
 
     private static final long CHECK_MS = 60_000;
+    private static final Limits LIMITS = new Limits(Math.min(MAX_PENDING, HistoryMemory.MAX_ENTRIES), CHECK_MS);
     private static final long FIRST_INSTANCE_MS = 500;
     private static final long RETRY_MS = 5_000;
     /** Members take over first: they have the store and run all the time. */
@@ -45,7 +46,6 @@ public final class History {
     private static final Delay CLIENT_DELAY = new Delay(1_000, 3_500);
 
     private final EventLoopExecutor loop;
-    private final KeyValue store;
     private final LongSupplier emptyRevision;
     private final Recorder recorder;
     private final RecorderElection election;
@@ -70,13 +70,7 @@ public final class History {
 
     /** Uses the given loop, for example that of a simulation. */
     public History(EventLoopExecutor loop, KeyValue store, String agent, boolean member, EndpointTable table) {
-        this(
-                loop,
-                store,
-                agent,
-                member ? MEMBER_DELAY : CLIENT_DELAY,
-                new Limits(Math.min(MAX_PENDING, HistoryMemory.MAX_ENTRIES), CHECK_MS),
-                () -> revisionWithoutInstances(table));
+        this(loop, store, agent, member ? MEMBER_DELAY : CLIENT_DELAY, LIMITS, () -> revisionWithoutInstances(table));
         this.ready = table.ready();
     }
 
@@ -97,11 +91,10 @@ public final class History {
             Limits limits,
             LongSupplier emptyRevision) {
         this.loop = loop;
-        this.store = store;
         this.emptyRevision = emptyRevision;
         this.reader = new HistoryReader(loop, store);
-        this.recorder = new Recorder(loop, store, limits, new Backoff(50, 5_000, loop.random()));
-        this.election = new RecorderElection(loop, store, agent, delay);
+        this.recorder = new Recorder(new TimedStore(loop, store), limits, new Backoff(50, 5_000, loop.random()));
+        this.election = new RecorderElection(loop, store, RECORDER_KEY, agent, delay);
         election.addDuty(recorder::start, recorder::stop);
     }
 
@@ -117,7 +110,7 @@ public final class History {
 
     private void restoreWithRetry(EndpointTable table) {
         if (!closed) {
-            new EarlierLosses(loop, store, reader, table)
+            new EarlierLosses(reader, table)
                     .restore()
                     .onFailure(unavailable -> loop.after(RETRY_MS, () -> restoreWithRetry(table)));
         }
@@ -158,13 +151,11 @@ public final class History {
     }
 
     /** Adds work that the recorder does beside the history. Must precede {@link #start}. */
-    @API(status = API.Status.INTERNAL)
     public void whileRecorder(Consumer<KeyValue.Compare> start, Runnable stop) {
         election.addDuty(start, stop);
     }
 
     /** Holds the election without instances too, if the recorder has other work. Must precede {@link #start}. */
-    @API(status = API.Status.INTERNAL)
     public void electAlsoIf(Supplier<Future<Boolean>> hasWork) {
         otherWork = hasWork;
     }
@@ -174,13 +165,11 @@ public final class History {
      *
      * @param membersAreAgents false on etcd
      */
-    @API(status = API.Status.INTERNAL)
     public void preferMembers(BooleanSupplier member, Supplier<Future<Boolean>> membersAreAgents) {
         election.preferMembers(member, membersAreAgents);
     }
 
     /** Completes when there have been instances, from which on agents write keys of their own. */
-    @API(status = API.Status.INTERNAL)
     public Future<Void> firstInstance() {
         return firstInstance.future();
     }

@@ -1,8 +1,7 @@
 package dev.rollcall.registry.history;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Range;
 import dev.rollcall.registry.port.KeyValueException;
@@ -23,9 +22,10 @@ final class HistoryLoader {
     /** More than recorders keep. Further ones were written by clients, and are neither counted nor deleted. */
     private static final int MAX_BLOCKS = Retention.MAX_EVENTS + 2 * Retention.MAX_TIMELINE_EVENTS;
 
-    private final RangeReader reader;
+    private final TimedStore store;
     private final long emptyRevision;
     private final int maxInstances;
+    private final Retention retention = new Retention();
     private int blocks;
 
     /**
@@ -48,52 +48,47 @@ final class HistoryLoader {
             long currentRevision) {}
 
     /** @param emptyRevision a revision without instances, where a new history begins; 0 if none is known */
-    HistoryLoader(EventLoopExecutor loop, KeyValue store, long emptyRevision, int maxInstances) {
+    HistoryLoader(TimedStore store, long emptyRevision, int maxInstances) {
         this.maxInstances = maxInstances;
         this.emptyRevision = emptyRevision;
-        this.reader = new RangeReader(loop, store);
+        this.store = store;
     }
 
     Future<Loaded> load() {
-        return reader.get(Position.KEY).compose(result -> {
-            Retention retention = new Retention();
-            return reader.read(range(Block.HISTORY, PAGE_KEYS, true, 0), pair -> add(retention, pair))
-                    .compose(ignored -> load(result.found(), retention, result.revision()));
-        });
+        Range keys = range(Block.HISTORY, PAGE_KEYS, true, 0);
+        return store.get(Position.KEY)
+                .compose(got -> store.read(keys, this::add).compose(read -> load(got.found(), got.revision())));
     }
 
     /** The newest blocks come first. */
-    private void add(Retention retention, Pair pair) {
+    private void add(Pair pair) {
         Block block = Block.parse(pair.key());
         if (block != null && ++blocks <= MAX_BLOCKS) {
             retention.addOldest(block);
         }
     }
 
-    private Future<Loaded> load(List<Pair> stored, Retention retention, long currentRevision) {
+    private Future<Loaded> load(List<Pair> stored, long currentRevision) {
         Position position = stored.isEmpty() ? new Position(emptyRevision, 0, 1, 0) : Position.decode(stored.get(0));
         long written = stored.isEmpty() ? 0 : stored.get(0).modRevision();
         if (position.revision() == 0) {
-            return compare(position, written, retention);
+            return compare(position, written);
         }
         InstanceTracker instances = new InstanceTracker(maxInstances);
         long revision = position.readableRevision(written);
-        return reader.read(instances("", revision), instances::add)
+        return store.read(instances("", revision), instances::add)
                 .map(read -> new Loaded(position, written, retention, instances, revision, List.of(), currentRevision))
                 .recover(cause -> cause instanceof KeyValueException refused && refused.isCompacted()
-                        ? compare(position, written, retention)
+                        ? compare(position, written)
                         : Future.failedFuture(cause));
     }
 
-    private Future<Loaded> compare(Position stored, long written, Retention retention) {
+    private Future<Loaded> compare(Position stored, long written) {
         // A new position after a damaged one must not repeat a sequence.
-        Position position = new Position(
-                stored.revision(),
-                stored.partial(),
-                Math.max(stored.sequence(), stored.revision() == 0 ? retention.nextSequence() : 0),
-                stored.instances());
+        long firstFree = stored.revision() == 0 ? retention.nextSequence() : 0;
+        Position position = stored.withSequence(Math.max(stored.sequence(), firstFree));
         InstanceTracker instances = new InstanceTracker(maxInstances);
-        return reader.read(instances("", 0), instances::add).compose(revision -> {
+        return store.read(instances("", 0), instances::add).compose(revision -> {
             Future<List<InstanceChange>> missed = instances.isUnchangedSince(position)
                     ? Future.succeededFuture(List.of())
                     : lastChanges().map(recorded -> instances.changesSince(position, revision, recorded));
@@ -105,15 +100,11 @@ final class HistoryLoader {
     /** Returns the last recorded change of each instance, by instance key. */
     private Future<Map<String, InstanceChange>> lastChanges() {
         Map<String, InstanceChange> last = new HashMap<>();
-        return reader.read(range(Block.HISTORY, PAGE_BLOCKS, false, 0), pair -> {
-                    List<HistoryEvent> events = Block.decode(pair.value());
-                    for (int i = events.size() - 1; i >= 0; i--) {
-                        InstanceChange change = events.get(i).change();
+        return store.read(range(Block.HISTORY, PAGE_BLOCKS, false, 0), pair -> {
+                    for (HistoryEvent event : Block.decode(pair.value())) {
+                        InstanceChange change = event.change();
                         if (last.size() < HistoryMemory.MAX_ENTRIES || last.containsKey(change.key())) {
-                            last.merge(
-                                    change.key(),
-                                    change,
-                                    (one, other) -> one.revision() >= other.revision() ? one : other);
+                            last.merge(change.key(), change, (a, b) -> a.revision() >= b.revision() ? a : b);
                         }
                     }
                 })

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.history;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Page;
 import dev.rollcall.registry.port.KeyValue.Pair;
@@ -52,35 +53,24 @@ public record HistoryReader(EventLoopExecutor loop, KeyValue store) {
     /** Reads events. Without a quorum, it reads what one member has. */
     public Future<Result> read(Query query) {
         // An executor for each call, so that a long read does not delay others on the same event loop.
-        RangeReader reader = new RangeReader(loop.onCallersLoop(), store);
-        return new Read(reader, query, false).run().recover(unavailable -> new Read(reader, query, true).run());
+        TimedStore timed = new TimedStore(loop.onCallersLoop(), store);
+        return Read.run(timed, query, false).recover(unavailable -> Read.run(timed, query, true));
     }
 
     /** One execution of a query. */
-    private static final class Read {
-        private final RangeReader reader;
-        private final Query query;
-        private final boolean stale;
-        private final List<HistoryEvent> events = new ArrayList<>();
-        private int pages;
-
-        private Read(RangeReader reader, Query query, boolean stale) {
-            this.reader = reader;
-            this.query = query;
-            this.stale = stale;
-        }
-
-        private Future<Result> run() {
+    private record Read(TimedStore store, Query query, boolean stale, List<HistoryEvent> events) {
+        static Future<Result> run(TimedStore store, Query query, boolean stale) {
+            Read read = new Read(store, query, stale, new ArrayList<>());
             String service = query.service() == null ? Block.TIMELINE : query.service();
             long before = Math.min(query.before(), Block.MAX_SEQUENCE + 1);
-            return before <= 1 ? result(0) : next(Block.range(service, before, PAGE_BLOCKS, stale));
+            return before <= 1 ? read.result(0) : read.next(Block.range(service, before, PAGE_BLOCKS, stale), 1);
         }
 
-        private Future<Result> next(Range range) {
-            return reader.page(range).compose(page -> add(range, page));
+        private Future<Result> next(Range range, int pageNumber) {
+            return store.page(range).compose(page -> add(range, page, pageNumber));
         }
 
-        private Future<Result> add(Range range, Page page) {
+        private Future<Result> add(Range range, Page page, int pageNumber) {
             long oldest = 0;
             for (Pair pair : page.pairs()) {
                 Block block = Block.parse(pair.key());
@@ -90,9 +80,7 @@ public record HistoryReader(EventLoopExecutor loop, KeyValue store) {
                 if (block.timeMs() + FrequentChanges.PERIOD_MS < query.sinceMs()) {
                     return result(0);
                 }
-                List<HistoryEvent> recorded = Block.decode(pair.value());
-                for (int i = recorded.size() - 1; i >= 0; i--) {
-                    HistoryEvent event = recorded.get(i);
+                for (HistoryEvent event : Block.decode(pair.value())) {
                     if (query.matches(event)) {
                         events.add(event);
                         if (events.size() == query.limit()) {
@@ -105,11 +93,11 @@ public record HistoryReader(EventLoopExecutor loop, KeyValue store) {
             if (!page.more() || page.pairs().isEmpty()) {
                 return result(0);
             }
-            if (++pages == MAX_PAGES) {
+            if (pageNumber == MAX_PAGES) {
                 return result(oldest);
             }
             String last = page.pairs().get(page.pairs().size() - 1).key();
-            return next(new Range(last + '\0', range.to(), range.limit(), false, 0, stale));
+            return next(new Range(last + '\0', range.to(), range.limit(), false, 0, stale), pageNumber + 1);
         }
 
         private Future<Result> result(long next) {

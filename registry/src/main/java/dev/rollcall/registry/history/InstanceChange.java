@@ -36,11 +36,6 @@ public record InstanceChange(
         registeredId = registeredId.length() > MAX_TEXT_LENGTH ? "" : registeredId;
     }
 
-    /** Returns the base of an event without an instance. */
-    static InstanceChange ofService(String service, Status status) {
-        return new InstanceChange(0, service, "", "", EventType.CHANGED, status, "", "", "", "", "");
-    }
-
     static String shortened(String reason) {
         String line = reason.lines().findFirst().orElse("").strip();
         return line.length() > MAX_TEXT_LENGTH ? line.substring(0, MAX_TEXT_LENGTH) : line;

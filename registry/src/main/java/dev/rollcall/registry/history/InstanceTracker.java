@@ -162,9 +162,8 @@ final class InstanceTracker {
             return isNew ? observed(now.state(), 0) : unknown(pair);
         }
         InstanceChange event = compare(before, now, "new zone, weight, tags or metadata");
-        return event == null
-                ? null
-                : new Observed(event, 0, size(), before.definition() == now.definition() ? null : pair.key());
+        String reread = before.definition() == now.definition() ? null : pair.key();
+        return event == null ? null : new Observed(event, 0, size(), reread);
     }
 
     private @Nullable Observed unknown(Pair pair) {
@@ -182,17 +181,14 @@ final class InstanceTracker {
     Observed between(Optional<Pair> earlier, Optional<Pair> later, long revision) {
         Instance old = earlier.map(InstanceTracker::decode).orElse(null);
         Instance current = later.map(InstanceTracker::decode).orElse(null);
+        Known before = old == null ? null : Known.of(earlier.orElseThrow(), old);
         if (current == null) {
-            return old == null
-                    ? null
-                    : observed(
-                            Known.of(earlier.orElseThrow(), old).removal(revision),
-                            earlier.orElseThrow().lease());
+            return before == null ? null : observed(before.removal(revision), before.lease());
         }
         Known now = Known.of(later.orElseThrow(), current);
-        InstanceChange event = old == null
+        InstanceChange event = old == null || before == null
                 ? now.state()
-                : compare(Known.of(earlier.orElseThrow(), old), now, DefinitionChange.describe(old, current));
+                : compare(before, now, DefinitionChange.describe(old, current));
         return event == null ? null : observed(event, 0);
     }
 
@@ -200,9 +196,8 @@ final class InstanceTracker {
         if (endedSplits.remove(service) && change.deleted()) {
             return null;
         }
-        ServiceRules rules = change.deleted()
-                ? ServiceRules.NONE
-                : ServiceRules.decode(change.pair().value());
+        Pair pair = change.pair();
+        ServiceRules rules = change.deleted() ? ServiceRules.NONE : ServiceRules.decode(pair.value());
         String reason =
                 rules.split().isEmpty() ? "the split has ended" : rules.split().toString();
         if (!rules.problem().isEmpty()) {
@@ -210,12 +205,15 @@ final class InstanceTracker {
         } else if (rules.split().isEmpty() && !change.deleted() && endedSplits.size() < MAX_ENDED_SPLITS) {
             endedSplits.add(service);
         }
-        long revision = change.pair().modRevision();
-        String user = InstanceUsers.truncated(rules.user());
+        return ofService(service, pair, EventType.SPLIT, PlainText.escape(reason), rules.user());
+    }
+
+    /** Returns an event without an instance. */
+    private Observed ofService(String service, Pair cause, EventType type, String reason, String user) {
+        Status status = type == EventType.SPLIT ? Status.PASSING : Status.CRITICAL;
+        String by = InstanceUsers.truncated(user);
         return observed(
-                InstanceChange.ofService(service, Status.PASSING)
-                        .with(revision, EventType.SPLIT, PlainText.escape(reason), user),
-                0);
+                new InstanceChange(cause.modRevision(), service, "", "", type, status, "", reason, by, "", ""), 0);
     }
 
     /** Returns null if another program has written the key. */
@@ -227,11 +225,8 @@ final class InstanceTracker {
             if (!DnsLabel.isLegal(service) || !json.containsKey("lossConfirmed")) {
                 return null;
             }
-            String user = json.getValue("user") instanceof String name ? InstanceUsers.truncated(name) : "";
-            String reason = "the lost instances are gone";
-            InstanceChange change = InstanceChange.ofService(service, Status.CRITICAL)
-                    .with(pair.modRevision(), EventType.CONFIRMED, reason, user);
-            return observed(change, 0);
+            String user = json.getValue("user") instanceof String name ? name : "";
+            return ofService(service, pair, EventType.CONFIRMED, "the lost instances are gone", user);
         } catch (DecodeException malformed) {
             return null;
         }

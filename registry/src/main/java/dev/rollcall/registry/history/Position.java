@@ -22,6 +22,10 @@ record Position(long revision, int partial, long sequence, int instances) {
 
     static final Position NONE = new Position(0, 0, 1, 0);
 
+    Position withSequence(long next) {
+        return new Position(revision, partial, next, instances);
+    }
+
     String encode() {
         return JsonObject.of("revision", revision, "partial", partial, "sequence", sequence, "instances", instances)
                 .encode();

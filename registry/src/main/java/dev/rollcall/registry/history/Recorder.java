@@ -3,7 +3,7 @@ package dev.rollcall.registry.history;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import io.vertx.core.Future;
 import java.util.concurrent.TimeUnit;
@@ -17,7 +17,7 @@ final class Recorder {
     private static final long STABLE_SESSION_MS = 10_000;
 
     private final EventLoopExecutor loop;
-    private final KeyValue store;
+    private final TimedStore store;
     private final Limits limits;
     private final Backoff backoff;
     private volatile @Nullable RecordingSession session;
@@ -27,8 +27,8 @@ final class Recorder {
     private long emptyRevision;
 
     /** @param backoff delays after errors */
-    Recorder(EventLoopExecutor loop, KeyValue store, Limits limits, Backoff backoff) {
-        this.loop = loop;
+    Recorder(TimedStore store, Limits limits, Backoff backoff) {
+        this.loop = store.loop();
         this.store = store;
         this.limits = limits;
         this.backoff = backoff;
@@ -37,11 +37,7 @@ final class Recorder {
     /** Tells that there are no instances at a revision, where a history that does not exist yet can begin. */
     void withoutInstances(long revision) {
         emptyRevision = revision;
-        upToDate(loop.currentTimeMillis());
-    }
-
-    private void upToDate(long timeMs) {
-        upToDateMs = Math.max(upToDateMs, timeMs);
+        upToDateMs = Math.max(upToDateMs, loop.currentTimeMillis());
     }
 
     /** @param recorder condition that is true while this agent is the recorder */
@@ -60,7 +56,7 @@ final class Recorder {
         session = null;
         if (open != null) {
             open.close();
-            upToDate(open.upToDateMs());
+            upToDateMs = Math.max(upToDateMs, open.upToDateMs());
         }
     }
 
@@ -76,7 +72,7 @@ final class Recorder {
     }
 
     private void load(Compare recorder, long current) {
-        new HistoryLoader(loop, store, emptyRevision, limits.instances()).load().onComplete(result -> {
+        new HistoryLoader(store, emptyRevision, limits.instances()).load().onComplete(result -> {
             if (current != generation) {
                 return;
             }
@@ -85,13 +81,7 @@ final class Recorder {
                 return;
             }
             RecordingSession opened = new RecordingSession(
-                    loop,
-                    store,
-                    recorder,
-                    result.result(),
-                    upToDateMs,
-                    limits,
-                    error -> ended(recorder, current, error));
+                    store, recorder, result.result(), upToDateMs, limits, error -> ended(recorder, current, error));
             session = opened;
             openedNanos = loop.nanoTime();
             opened.open();

@@ -5,7 +5,7 @@ import dev.rollcall.registry.history.HistoryLoader.Loaded;
 import dev.rollcall.registry.history.InstanceTracker.Observed;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
-import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Delete;
@@ -33,7 +33,6 @@ import org.jspecify.annotations.Nullable;
  * replaced as the recorder cannot write. Confined to its loop.
  */
 final class RecordingSession implements KeyMirror.Listener<Change> {
-    private static final long CALL_TIMEOUT_MS = 5_000;
     /** At most four transactions per second. */
     private static final long WRITE_INTERVAL_MS = 250;
 
@@ -49,13 +48,12 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
     private static final long LATE_MS = 5_000;
 
     private final EventLoopExecutor loop;
-    private final KeyValue store;
+    private final TimedStore store;
     private final Compare recorder;
     private final Loaded loaded;
     private final Limits limits;
     private final Consumer<@Nullable String> onEnd;
     private final InstanceTracker instances;
-    private final Retention retention;
     private final FrequentChanges frequent = new FrequentChanges();
     private final Deque<Pending> queue = new ArrayDeque<>();
     /** Starts the reads of the changes that wait for their records. */
@@ -117,14 +115,13 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
      * @param onEnd receives the error that has ended the session; null if its queue was full and is written
      */
     RecordingSession(
-            EventLoopExecutor loop,
-            KeyValue store,
+            TimedStore store,
             Compare recorder,
             Loaded loaded,
             long upToDateMs,
             Limits limits,
             Consumer<@Nullable String> onEnd) {
-        this.loop = loop;
+        this.loop = store.loop();
         this.store = store;
         this.recorder = recorder;
         this.loaded = loaded;
@@ -132,7 +129,6 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
         this.limits = limits;
         this.onEnd = onEnd;
         this.instances = loaded.instances();
-        this.retention = loaded.retention();
         this.position = loaded.position();
         this.positionRevision = loaded.positionRevision();
         this.watchedRevision = loaded.revision();
@@ -145,7 +141,8 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
             Position after = i < missed.size() - 1 ? position : new Position(loaded.revision(), 0, 0, instances.size());
             enqueue(missed.get(i), missed.get(i).revision(), after);
         }
-        mirror = KeyMirror.ofChanges(loop, StoreSource.ofPrefix(store, Position.WATCHED), this, loaded.revision());
+        mirror = KeyMirror.ofChanges(
+                loop, StoreSource.ofPrefix(store.untimed(), Position.WATCHED), this, loaded.revision());
         mirror.start();
         loop.after(limits.checkMs(), this::check);
     }
@@ -168,21 +165,19 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
 
     /** Closes the session as soon as the current changes are written. */
     Future<Void> finish() {
-        Promise<Void> promise = Promise.promise();
-        finished = promise;
+        finished = Promise.promise();
         loop.after(LAST_CHANGES_MS, () -> {
             endWatch();
             write();
             completeFinish();
         });
-        return promise.future();
+        return finished.future();
     }
 
     private void completeFinish() {
-        Promise<Void> promise = finished;
-        if (promise != null && (closed || (queue.isEmpty() && !writing))) {
+        if (finished != null && (closed || (queue.isEmpty() && !writing))) {
             closed = true;
-            promise.tryComplete();
+            finished.tryComplete();
         }
     }
 
@@ -194,11 +189,10 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
     }
 
     private void endWatch() {
-        KeyMirror<Change> open = mirror;
-        mirror = null;
-        if (open != null) {
+        if (mirror != null) {
             watchEndedMs = loop.currentTimeMillis();
-            open.close();
+            mirror.close();
+            mirror = null;
         }
     }
 
@@ -280,9 +274,8 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
 
     /** If the revision is compacted, the event stays as the tracker knows it. */
     private void reread(Pending pending, String key, long revision) {
-        RangeReader reader = new RangeReader(loop, store);
-        Future<Optional<Pair>> earlier = reader.get(key, revision - 1);
-        Future<Optional<Pair>> later = reader.get(key, revision);
+        Future<Optional<Pair>> earlier = store.find(key, revision - 1);
+        Future<Optional<Pair>> later = store.find(key, revision);
         Future.all(earlier, later).onComplete(read -> {
             rereads--;
             pending.complete = true;
@@ -304,7 +297,7 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
         }
         leaseQueries++;
         pending.complete = false;
-        loop.withTimeout(CALL_TIMEOUT_MS, store.leaseExists(lease)).onComplete(exists -> {
+        loop.timed(store.untimed().leaseExists(lease)).onComplete(exists -> {
             leaseQueries--;
             pending.complete = true;
             if (exists.succeeded() && exists.result() && pending.change != null) {
@@ -340,33 +333,29 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
             }
             after = pending.after;
         }
-        write(
-                batch.writes(retention),
-                new Position(after.revision(), after.partial(), batch.nextSequence(), after.instances()));
+        write(batch.writes(loaded.retention()), after.withSequence(batch.nextSequence()));
     }
 
     private void write(List<Op> events, Position after) {
         List<Op> writes = new ArrayList<>(events);
-        retention
-                .removeExpired(loop.currentTimeMillis(), MAX_DELETES)
-                .forEach(block -> writes.add(new Delete(block.key())));
+        List<Block> expired = loaded.retention().removeExpired(loop.currentTimeMillis(), MAX_DELETES);
+        expired.forEach(block -> writes.add(new Delete(block.key())));
         writes.add(new Put(Position.KEY, after.encode(), 0));
         List<Compare> unchanged = List.of(recorder, new Compare(Position.KEY, positionRevision));
         writing = true;
-        loop.withTimeout(CALL_TIMEOUT_MS, store.txn(unchanged, writes, List.of()))
-                .onComplete(result -> {
-                    writing = false;
-                    if (closed) {
-                        return;
-                    }
-                    if (result.failed()) {
-                        end("cannot write: " + result.cause());
-                    } else if (!result.result().succeeded()) {
-                        end("another agent has written the history");
-                    } else {
-                        written(after, result.result().revision());
-                    }
-                });
+        store.txn(unchanged, writes).onComplete(result -> {
+            writing = false;
+            if (closed) {
+                return;
+            }
+            if (result.failed()) {
+                end("cannot write: " + result.cause());
+            } else if (!result.result().succeeded()) {
+                end("another agent has written the history");
+            } else {
+                written(after, result.result().revision());
+            }
+        });
     }
 
     private void written(Position after, long revision) {
@@ -396,7 +385,7 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
         if (writing || !queue.isEmpty()) {
             return;
         }
-        new RangeReader(loop, store).get(Position.KEY).onSuccess(result -> {
+        store.get(Position.KEY).onSuccess(result -> {
             if (!closed && !writing && queue.isEmpty() && expected == positionRevision) {
                 checked(result);
             }
@@ -404,8 +393,7 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
     }
 
     private void checked(TxnResult result) {
-        long stored =
-                result.found().stream().mapToLong(Pair::modRevision).findFirst().orElse(0);
+        long stored = result.found().isEmpty() ? 0 : result.found().get(0).modRevision();
         boolean stalled = watchedRevision < checkedRevision;
         checkedRevision = positionRevision;
         if (stored != positionRevision) {

@@ -28,7 +28,6 @@ final class CriticalTimer {
     static final long MIN_MS = 60_000;
 
     private static final long MIN_LEASE_SECONDS = 86_400;
-    private static final long CALL_TIMEOUT_MS = 5_000;
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
@@ -99,8 +98,7 @@ final class CriticalTimer {
         close();
         return key.isEmpty()
                 ? Future.succeededFuture()
-                : lastSync.transform(ignored -> loop.withTimeout(CALL_TIMEOUT_MS, delete()))
-                        .otherwiseEmpty();
+                : lastSync.transform(ignored -> loop.timed(delete())).otherwiseEmpty();
     }
 
     private void schedule() {
@@ -123,8 +121,7 @@ final class CriticalTimer {
             return;
         }
         String written = key;
-        Future<Void> step = running == null ? delete() : create(running);
-        lastSync = loop.withTimeout(CALL_TIMEOUT_MS, step);
+        lastSync = loop.timed(running == null ? delete() : create(running));
         lastSync.onComplete(result -> {
             if (result.succeeded()) {
                 backoff.reset();
@@ -143,16 +140,16 @@ final class CriticalTimer {
                 adopt(found);
                 return Future.succeededFuture();
             }
-            long leaseSeconds = Math.max(MIN_LEASE_SECONDS, 2 * running.toSeconds());
-            return store.grant(leaseSeconds)
-                    .compose(grant -> store.txn(
-                                    List.of(new Compare(key, 0)),
-                                    List.of(new Put(key, Long.toString(sinceMs), grant.leaseId())),
-                                    List.of())
-                            .compose(result -> result.succeeded()
-                                    ? Future.succeededFuture()
-                                    : store.revoke(grant.leaseId())
-                                            .compose(ignored -> Future.failedFuture("the key was written meanwhile"))));
+            return store.grant(Math.max(MIN_LEASE_SECONDS, 2 * running.toSeconds()))
+                    .compose(grant -> {
+                        Put start = new Put(key, Long.toString(sinceMs), grant.leaseId());
+                        return store.txn(List.of(new Compare(key, 0)), List.of(start), List.of())
+                                .compose(result -> result.succeeded()
+                                        ? Future.succeededFuture()
+                                        : store.revoke(grant.leaseId())
+                                                .compose(ignored ->
+                                                        Future.failedFuture("the key was written meanwhile")));
+                    });
         });
     }
 

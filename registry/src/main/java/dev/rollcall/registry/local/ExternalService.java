@@ -220,27 +220,22 @@ public record ExternalService(
             Optional<CheckSummary> known = earlier.checks().stream()
                     .filter(summary -> summary.id().equals(check.id()))
                     .findFirst();
-            boolean fixed = check.action().equals(FIXED_STATUS);
             Status status = check.initialStatus();
-            if (!fixed) {
+            String output = known.map(CheckSummary::output).orElse("");
+            if (check.action().equals(FIXED_STATUS)) {
+                output = new CheckResult(CheckResult.Outcome.PASS, check.notes()).summary();
+            } else {
                 boolean keepsTraffic = stored != null && stored.isEndpoint() && status == Status.STARTING;
                 status = known.map(CheckSummary::status).orElse(keepsTraffic ? Status.PASSING : status);
             }
-            String output = fixed
-                    ? new CheckResult(CheckResult.Outcome.PASS, check.notes()).summary()
-                    : known.map(CheckSummary::output).orElse("");
+            String name = PlainText.escape(check.name());
             checks.add(new CheckSummary(
-                    check.id(),
-                    PlainText.escape(check.name()),
-                    check.type().text(),
-                    status,
-                    status == Status.PASSING ? output : ""));
+                    check.id(), name, check.type().text(), status, status == Status.PASSING ? output : ""));
         }
         NodeHealth host = NodeHealth.of(nodeState, true, false);
-        Status status = earlier.override().maintenance() != null
-                ? Status.DRAINING
-                : host.worst(HealthChecks.worst(
-                        checks.stream().map(CheckSummary::status).toList()));
+        List<Status> own = checks.stream().map(CheckSummary::status).toList();
+        Status status =
+                earlier.override().maintenance() != null ? Status.DRAINING : host.worst(HealthChecks.worst(own));
         Instance tagged = CheckTags.apply(
                 Instance.of(definition, status, new AgentIdentity(node, 0)),
                 tag -> stored != null && CheckTags.continues(stored, definition, tag));

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,8 +75,7 @@ public final class Handover {
             }
             long untilMs = loop.currentTimeMillis() + time.toMillis();
             long untilNanos = loop.nanoTime() + time.toNanos();
-            return loop.withTimeout(
-                            CALL_TIMEOUT_MS, store.grant(time.plusMillis(999).toSeconds()))
+            return loop.timed(store.grant(time.plusMillis(999).toSeconds()))
                     .recover(cause -> Future.failedFuture(new RequestFailedException(
                             RequestFailedException.Kind.UNAVAILABLE,
                             "no handover is possible, because the store grants no lease (" + cause.getMessage()
@@ -125,9 +125,8 @@ public final class Handover {
     Future<?> moveInstances() {
         Instant until = Instant.ofEpochMilli(inProgress().orElseThrow().untilMs());
         registrations.refreshStarted();
-        return Future.join(registrations.all().stream()
-                        .map(one -> one.awaitWritten(CALL_TIMEOUT_MS))
-                        .toList())
+        Stream<Future<Long>> writes = registrations.all().stream().map(one -> one.awaitWritten(CALL_TIMEOUT_MS));
+        return Future.join(writes.toList())
                 .onSuccess(moved ->
                         LOG.info("handover: the instances stay listed until the next start, at most until {}", until))
                 .onFailure(cause ->
@@ -154,7 +153,7 @@ public final class Handover {
             if (agentRecordWritten.getAsBoolean()
                     && registrations.all().stream()
                             .noneMatch(one -> one.reconciler().state() == RegistrationState.WAITING)) {
-                loop.withTimeout(CALL_TIMEOUT_MS, store.revoke(earlier.id())).onFailure(cause -> complete());
+                loop.timed(store.revoke(earlier.id())).onFailure(cause -> complete());
             } else {
                 complete();
             }

@@ -6,14 +6,18 @@ import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
+import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValue.TxnResult;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,11 +25,9 @@ import org.jspecify.annotations.Nullable;
  * transactions update them. After {@link #follow} it also tracks the keys of the previous id until {@link #forgetPreviousKeys}.
  * Confined to its loop.
  */
-final class InstanceKeys {
+final class InstanceKeys implements KeyMirror.Listener<Change> {
     private final Registration.Shared shared;
-    private final Runnable onChange;
-    private final Runnable onListedAgain;
-    private final Consumer<Throwable> onFailure;
+    private final InstanceReconciler reconciler;
     private final List<TrackedKey> previousKeys = new ArrayList<>();
     private TrackedKey instance;
     private TrackedKey endpoint;
@@ -55,17 +57,16 @@ final class InstanceKeys {
             return pair;
         }
 
-        /** Returns a condition that is true if the key has not changed since the last read or watch event. */
-        Compare unchanged() {
-            return new Compare(key, pair == null ? 0 : pair.modRevision());
+        /** Returns the revision of its last change, 0 if it does not exist. */
+        long revision() {
+            return pair == null ? 0 : pair.modRevision();
         }
 
-        /** Whether the key has this value and lease; a null value means that the key does not exist. */
-        boolean holds(@Nullable String value, long lease) {
-            if (value == null || pair == null) {
-                return value == null && pair == null;
+        /** Adds the write that gives the key this value and lease, unless it has them. A null value deletes it. */
+        void addWrite(List<Op> writes, @Nullable String value, long lease) {
+            if (pair == null ? value != null : !pair.value().equals(value) || pair.lease() != lease) {
+                writes.add(value == null ? new Delete(key) : new Put(key, value, lease));
             }
-            return pair.value().equals(value) && pair.lease() == lease;
         }
 
         /** Whether the key is attached to this lease. */
@@ -79,21 +80,9 @@ final class InstanceKeys {
         }
     }
 
-    /**
-     * @param onListedAgain runs after each list but the first, so also after a restore of the store
-     * @param onFailure receives the errors of the first list
-     */
-    InstanceKeys(
-            Registration.Shared shared,
-            String service,
-            String id,
-            Runnable onChange,
-            Runnable onListedAgain,
-            Consumer<Throwable> onFailure) {
-        this.onFailure = onFailure;
-        this.onListedAgain = onListedAgain;
+    InstanceKeys(Registration.Shared shared, String service, String id, InstanceReconciler reconciler) {
         this.shared = shared;
-        this.onChange = onChange;
+        this.reconciler = reconciler;
         this.instance = new TrackedKey(InstanceRecord.instanceKey(service, id));
         this.endpoint = new TrackedKey(InstanceRecord.endpointKey(service, id));
     }
@@ -113,8 +102,7 @@ final class InstanceKeys {
 
     private List<TrackedKey> trackedKeys() {
         List<TrackedKey> trackedKeys = new ArrayList<>(previousKeys);
-        trackedKeys.add(instance);
-        trackedKeys.add(endpoint);
+        Collections.addAll(trackedKeys, instance, endpoint);
         return trackedKeys;
     }
 
@@ -214,48 +202,46 @@ final class InstanceKeys {
         StoreSource source = StoreSource.ofKeys(shared.store(), names());
         // The audit of a lease finds the changes that the watch has missed.
         mirror = (shared.origin() == InstanceOrigin.AGENT
-                        ? KeyMirror.ofAuditedKeys(shared.loop(), source, new Changes(), this::listed)
-                        : KeyMirror.ofKeys(shared.loop(), source, new Changes(), this::listed))
+                        ? KeyMirror.ofAuditedKeys(shared.loop(), source, this, this::listed)
+                        : KeyMirror.ofKeys(shared.loop(), source, this, this::listed))
                 .retryingIn(shared.retries());
         return mirror;
     }
 
-    private final class Changes implements KeyMirror.Listener<Change> {
-        @Override
-        public void changed(long revision, List<Change> changes) {
-            boolean changed = false;
-            for (Change change : changes) {
-                Pair pair = change.pair();
-                for (TrackedKey trackedKey : trackedKeys()) {
-                    if (pair.key().equals(trackedKey.key) && pair.modRevision() > trackedKey.asOfRevision) {
-                        trackedKey.set(pair.modRevision(), change.deleted() ? null : pair);
-                        changed = true;
-                    }
+    @Override
+    public void changed(long revision, List<Change> changes) {
+        boolean changed = false;
+        for (Change change : changes) {
+            Pair pair = change.pair();
+            for (TrackedKey trackedKey : trackedKeys()) {
+                if (pair.key().equals(trackedKey.key) && pair.modRevision() > trackedKey.asOfRevision) {
+                    trackedKey.set(pair.modRevision(), change.deleted() ? null : pair);
+                    changed = true;
                 }
             }
-            if (changed) {
-                onChange.run();
-            }
         }
+        if (changed) {
+            reconciler.reconcile();
+        }
+    }
 
-        @Override
-        public void failed(Throwable cause) {
-            if (!loaded) {
-                onFailure.accept(cause);
-            }
+    @Override
+    public void failed(Throwable cause) {
+        if (!loaded) {
+            reconciler.noteRefusal(cause);
         }
     }
 
     /** Returns conditions that are true if no key has changed since the last read or watch event. */
     List<Compare> unchanged() {
-        return trackedKeys().stream().map(TrackedKey::unchanged).toList();
+        return trackedKeys().stream()
+                .map(one -> new Compare(one.key, one.revision()))
+                .toList();
     }
 
     /** Returns operations that read all keys, for the failure branch of a transaction. */
     List<Op> reads() {
-        return trackedKeys().stream()
-                .<Op>map(trackedKey -> new Get(trackedKey.key))
-                .toList();
+        return names().stream().<Op>map(Get::new).toList();
     }
 
     /**
@@ -268,9 +254,7 @@ final class InstanceKeys {
             refresh();
             return;
         }
-        for (TrackedKey trackedKey : trackedKeys()) {
-            trackedKey.set(result.revision(), find(result.found(), trackedKey.key));
-        }
+        setAll(result.revision(), result.found());
     }
 
     /** Applies a successful write of this agent; a null value is a deletion. */
@@ -282,16 +266,16 @@ final class InstanceKeys {
 
     /** Applied even if the revision is lower than before: then the store has been restored. */
     private void listed(long revision, List<Change> found) {
-        List<Pair> pairs = found.stream().map(Change::pair).toList();
-        trackedKeys().forEach(trackedKey -> trackedKey.set(revision, find(pairs, trackedKey.key)));
+        setAll(revision, found.stream().map(Change::pair).toList());
         if (loaded) {
-            onListedAgain.run();
+            reconciler.listedAgain();
         }
         loaded = true;
-        onChange.run();
+        reconciler.reconcile();
     }
 
-    static @Nullable Pair find(List<Pair> pairs, String key) {
-        return pairs.stream().filter(pair -> pair.key().equals(key)).findFirst().orElse(null);
+    private void setAll(long revision, List<Pair> found) {
+        Map<String, Pair> byKey = found.stream().collect(Collectors.toMap(Pair::key, pair -> pair));
+        trackedKeys().forEach(tracked -> tracked.set(revision, byKey.get(tracked.key)));
     }
 }

@@ -5,7 +5,6 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
@@ -41,7 +40,6 @@ import org.slf4j.LoggerFactory;
  */
 final class InstanceReconciler implements SharedLease.Holder {
     private static final Logger LOG = LoggerFactory.getLogger(InstanceReconciler.class);
-    private static final long CALL_TIMEOUT_MS = 5_000;
     private static final long CONFLICT_READ_MS = 10_000;
 
     private final EventLoopExecutor loop;
@@ -95,19 +93,14 @@ final class InstanceReconciler implements SharedLease.Holder {
         this.agent = shared.agent();
         this.desired = desired;
         Instance instance = desired.instance(agent);
-        this.keys = new InstanceKeys(
-                shared,
-                instance.service(),
-                instance.id(),
-                this::reconcile,
-                () -> leases.forEach(SharedLease::auditSoon),
-                this::noteRefusal);
+        this.keys = new InstanceKeys(shared, instance.service(), instance.id(), this);
     }
 
     AgentIdentity agent() {
         return agent;
     }
 
+    /** Whether another agent has registered the same id. */
     boolean isInConflict() {
         return conflictingAgent != null;
     }
@@ -142,8 +135,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     /** Returns the revision of the record, 0 if there is none. */
     long storedRevision() {
-        Pair pair = keys.instance().pair();
-        return pair == null ? 0 : pair.modRevision();
+        return keys.instance().revision();
     }
 
     private void endWaiters(Consumer<Promise<Long>> outcome) {
@@ -153,7 +145,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     /** Whether the store may have a record of this instance written by this agent. */
     boolean isInStore() {
-        return leases.stream().anyMatch(lease -> lease.id() != 0) || (!isExternal() && ownRecord() != null);
+        return leases.stream().anyMatch(lease -> lease.id() != 0) || (!shared.isExternal() && ownRecord() != null);
     }
 
     /** @param isNew whether no earlier run of the agent is known to have registered the instance */
@@ -252,7 +244,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         }
         return (wrong.isEmpty() ? Future.succeededFuture(0L) : delete(wrong)).compose(revision -> {
             if (wanted.status() == Status.DRAINING && !keys.isAssumed()) {
-                desired.applied(wanted, revision);
+                desired.modes().drainRecorded(revision);
                 endWaiters(waiter -> waiter.complete(revision));
             }
             return Future.failedFuture(cause);
@@ -266,18 +258,18 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     private Future<Long> delete(List<InstanceKeys.TrackedKey> wrong) {
         leases.forEach(SharedLease::outliveDeletion);
-        return txn(wrong.stream().<Op>map(key -> new Delete(key.key())).toList())
-                .compose(result -> {
-                    if (!result.succeeded()) {
-                        return Future.failedFuture("the keys have changed");
-                    }
-                    wrong.forEach(key -> keys.applyWrite(key, result.revision(), null, 0));
-                    loggedStatus = null;
-                    LOG.warn(
-                            "{}: deleted from the store, which has no space for its change; it returns when there is space",
-                            this);
-                    return Future.succeededFuture(result.revision());
-                });
+        List<Op> deletes = wrong.stream().<Op>map(key -> new Delete(key.key())).toList();
+        return txn(deletes).compose(result -> {
+            if (!result.succeeded()) {
+                return Future.failedFuture("the keys have changed");
+            }
+            wrong.forEach(key -> keys.applyWrite(key, result.revision(), null, 0));
+            loggedStatus = null;
+            LOG.warn(
+                    "{}: deleted from the store, which has no space for its change; it returns when there is space",
+                    this);
+            return Future.succeededFuture(result.revision());
+        });
     }
 
     private void retry(Throwable cause) {
@@ -293,7 +285,12 @@ final class InstanceReconciler implements SharedLease.Holder {
         return cause instanceof KeyValueException error && (error.isFull() || error.isDenied());
     }
 
-    private void noteRefusal(Throwable cause) {
+    /** The keys were listed once more, which also follows a restore of the store. */
+    void listedAgain() {
+        leases.forEach(SharedLease::auditSoon);
+    }
+
+    void noteRefusal(Throwable cause) {
         if (!isRefusal(cause)) {
             return;
         }
@@ -361,7 +358,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         }
         // Two primaries are worse than none, so a lost tag does not wait for the other checks.
         boolean waits = goal == Goal.PRELIMINARY && (stored == null || !CheckTags.isAnyLost(stored, wanted));
-        if (isExternal()) {
+        if (shared.isExternal()) {
             return waits && awaitsProbes(stored, wanted, request) ? Future.succeededFuture() : write(wanted, null, 0);
         }
         return writeUnderLease(wanted, waits ? stored : null);
@@ -402,11 +399,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     /** An external service belongs to the agent that checks it. */
     private boolean owns(Instance stored) {
-        return stored.details().origin() == shared.origin() && (isExternal() || agent.owns(stored.agent()));
-    }
-
-    private boolean isExternal() {
-        return shared.origin() == InstanceOrigin.EXTERNAL;
+        return stored.details().origin() == shared.origin() && (shared.isExternal() || agent.owns(stored.agent()));
     }
 
     private Future<Void> accept(InstanceRequest request, Pair record) {
@@ -429,16 +422,15 @@ final class InstanceReconciler implements SharedLease.Holder {
         List<Compare> unchanged = keys.unchanged();
         List<Compare> further = shared.conditions().get();
         List<Compare> all = Stream.concat(unchanged.stream(), further.stream()).toList();
-        return loop.withTimeout(CALL_TIMEOUT_MS, shared.store().txn(all, writes, keys.reads()))
-                .compose(result -> {
-                    if (result.succeeded()) {
-                        return Future.succeededFuture(result);
-                    }
-                    keys.applyReads(result);
-                    return !further.isEmpty() && keys.unchanged().equals(unchanged)
-                            ? Future.failedFuture(new SupersededException())
-                            : Future.succeededFuture(result);
-                });
+        return loop.timed(shared.store().txn(all, writes, keys.reads())).compose(result -> {
+            if (result.succeeded()) {
+                return Future.succeededFuture(result);
+            }
+            keys.applyReads(result);
+            return !further.isEmpty() && keys.unchanged().equals(unchanged)
+                    ? Future.failedFuture(new SupersededException())
+                    : Future.succeededFuture(result);
+        });
     }
 
     private void updateKeys(Instance instance) {
@@ -453,11 +445,11 @@ final class InstanceReconciler implements SharedLease.Holder {
      */
     private void adjustEpoch(@Nullable Instance stored) {
         epochAdjusted = true;
-        if (stored == null && isExternal()) {
+        if (stored == null && shared.isExternal()) {
             desired.foundDeleted();
-        } else if (stored != null && isExternal() && owns(stored)) {
+        } else if (stored != null && shared.isExternal() && owns(stored)) {
             desired.found(stored, false);
-        } else if (stored != null && !isExternal()) {
+        } else if (stored != null && !shared.isExternal()) {
             if (agent.id().equals(stored.agent().id())) {
                 handedOver = InstanceRecord.isHandedOver(
                         Objects.requireNonNull(keys.instance().pair()).value());
@@ -469,7 +461,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     private Future<Void> write(Instance instance, @Nullable SharedLease lease, long leaseId) {
         JsonObject json = InstanceRecord.encode(instance);
-        boolean handingOver = !isExternal() && leaseId == shared.leases().handoverLease();
+        boolean handingOver = !shared.isExternal() && leaseId == shared.leases().handoverLease();
         String record = asStored((handingOver ? InstanceRecord.handedOver(json) : json).encode());
         // gRPC clients would connect to port 0.
         String endpoint = instance.isEndpoint() && instance.port() != 0
@@ -481,8 +473,8 @@ final class InstanceReconciler implements SharedLease.Holder {
                 writes.add(new Delete(trackedKey.key()));
             }
         }
-        addWrite(writes, keys.instance(), record, leaseId);
-        addWrite(writes, keys.endpoint(), endpoint, leaseId);
+        keys.instance().addWrite(writes, record, leaseId);
+        keys.endpoint().addWrite(writes, endpoint, leaseId);
         if (writes.isEmpty()) {
             markRegistered(instance);
             return Future.succeededFuture();
@@ -510,13 +502,6 @@ final class InstanceReconciler implements SharedLease.Holder {
         return new String(json.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
     }
 
-    private static void addWrite(
-            List<Op> writes, InstanceKeys.TrackedKey trackedKey, @Nullable String value, long leaseId) {
-        if (!trackedKey.holds(value, leaseId)) {
-            writes.add(value == null ? new Delete(trackedKey.key()) : new Put(trackedKey.key(), value, leaseId));
-        }
-    }
-
     /** The store contains this instance. */
     private void markRegistered(Instance instance) {
         leaveLeases(1);
@@ -527,16 +512,11 @@ final class InstanceReconciler implements SharedLease.Holder {
         if (instance.status() != loggedStatus) {
             loggedStatus = instance.status();
             String reason = instance.details().reason();
-            LOG.info(
-                    "{} at {} is registered as {}{}",
-                    this,
-                    instance.hostPort(),
-                    instance.status().text(),
-                    reason.isEmpty() ? "" : ": " + reason);
+            String status = instance.status().text() + (reason.isEmpty() ? "" : ": " + reason);
+            LOG.info("{} at {} is registered as {}", this, instance.hostPort(), status);
         }
-        Pair pair = keys.instance().pair();
-        if (pair != null) {
-            desired.applied(instance, pair.modRevision());
+        if (instance.status() == Status.DRAINING && keys.instance().pair() != null) {
+            desired.modes().drainRecorded(storedRevision());
         }
     }
 
@@ -558,14 +538,13 @@ final class InstanceReconciler implements SharedLease.Holder {
      */
     private Future<Void> blameLease(SharedLease lease, long leaseId, Throwable denial) {
         List<Op> neverRun = keys.names().stream().<Op>map(Delete::new).toList();
-        return loop.withTimeout(CALL_TIMEOUT_MS, shared.store().txn(List.of(), List.of(), neverRun))
-                .transform(probe -> {
-                    if (probe.failed()) {
-                        return Future.failedFuture(denial);
-                    }
-                    lease.denied(leaseId);
-                    return Future.failedFuture("the lease has a key that this agent may not write");
-                });
+        return loop.timed(shared.store().txn(List.of(), List.of(), neverRun)).transform(probe -> {
+            if (probe.failed()) {
+                return Future.failedFuture(denial);
+            }
+            lease.denied(leaseId);
+            return Future.failedFuture("the lease has a key that this agent may not write");
+        });
     }
 
     private Future<Void> handleConflict(AgentIdentity other) {

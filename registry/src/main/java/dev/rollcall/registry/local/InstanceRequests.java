@@ -4,6 +4,7 @@ import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.local.RequestFailedException.Kind;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -11,7 +12,6 @@ import dev.rollcall.registry.port.CompareAndRetry;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
-import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValueException;
@@ -25,6 +25,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apiguardian.api.API;
@@ -51,7 +52,7 @@ public final class InstanceRequests {
     private static final long MAX_DRAIN_DELAY_MS = TimeUnit.HOURS.toMillis(1);
 
     private final EventLoopExecutor loop;
-    private final KeyValue store;
+    private final TimedStore store;
     private final LocalServices local;
     private final EndpointTable table;
 
@@ -60,7 +61,7 @@ public final class InstanceRequests {
     /** @param store reads and watches the records */
     public InstanceRequests(EventLoopExecutor loop, KeyValue store, LocalServices local, EndpointTable table) {
         this.loop = loop;
-        this.store = store;
+        this.store = new TimedStore(loop, store);
         this.local = local;
         this.table = table;
     }
@@ -111,12 +112,10 @@ public final class InstanceRequests {
     /** An agent of 0.2.0 compares the end of a change with its own clock. */
     private void requireInEffect(OverrideChange change, Instance changed) {
         InstanceOverride expected = change.set().at(Instant.ofEpochMilli(loop.currentTimeMillis()));
+        Set<InstanceOverride.Part> inEffect =
+                changed.details().override().parts().keySet();
         if (expected.nextEnd().isPresent()
-                && !changed.details()
-                        .override()
-                        .parts()
-                        .keySet()
-                        .containsAll(expected.parts().keySet())) {
+                && !inEffect.containsAll(expected.parts().keySet())) {
             throw new RequestFailedException(
                     Kind.CONFLICT,
                     "the change has ended at once by the clock of the agent "
@@ -129,13 +128,10 @@ public final class InstanceRequests {
     }
 
     private Future<Instance> awaitOwn(String service, String id) {
+        String late = "the agent has saved the change, and writes it when the store is available";
         return local.awaitWritten(service, id, CALL_TIMEOUT_MS)
                 .recover(cause -> Future.failedFuture(
-                        cause instanceof TimeoutException
-                                ? new RequestFailedException(
-                                        Kind.UNAVAILABLE,
-                                        "the agent has saved the change, and writes it when the store is available")
-                                : cause))
+                        cause instanceof TimeoutException ? new RequestFailedException(Kind.UNAVAILABLE, late) : cause))
                 .compose(revision -> shown(service, revision))
                 .compose(shown -> local.find(service, id))
                 .map(own -> own.orElseThrow(() -> unknown(service + "/" + id)).instance());
@@ -224,10 +220,8 @@ public final class InstanceRequests {
                     .run(() -> read().compose(this::offer))
                     .onFailure(cause -> {
                         if (cause instanceof KeyValueException refused && refused.isFull()) {
-                            fail(
-                                    Kind.UNAVAILABLE,
-                                    "the store has no space for a request to the agent of " + name + " ("
-                                            + cause.getMessage() + "): send it to that agent, or free space");
+                            unavailable("the store has no space for a request to the agent of " + name + " ("
+                                    + cause.getMessage() + "): send it to that agent, or free space");
                         } else {
                             result.tryFail(cause);
                         }
@@ -240,10 +234,7 @@ public final class InstanceRequests {
         }
 
         private Future<Pair> read() {
-            return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(key)), List.of()))
-                    .compose(read -> read.found().isEmpty()
-                            ? Future.failedFuture(unknown(name))
-                            : Future.succeededFuture(read.found().get(0)));
+            return store.find(key).map(found -> found.orElseThrow(() -> unknown(name)));
         }
 
         private Future<Void> offer(Pair record) {
@@ -254,10 +245,8 @@ public final class InstanceRequests {
             String agent = instance.agent().id();
             if (instance.details().imported()) {
                 if (request.publicKey().isEmpty()) {
-                    fail(
-                            Kind.CONFLICT,
-                            name + " is imported from " + agent
-                                    + ": change it there, or move its traffic with 'rollcall split'");
+                    conflict(name + " is imported from " + agent
+                            + ": change it there, or move its traffic with 'rollcall split'");
                 } else {
                     result.tryComplete(new Reply(record, 0));
                 }
@@ -275,17 +264,13 @@ public final class InstanceRequests {
         }
 
         private Future<KeyValue.TxnResult> replace(long revision, String record) {
-            return loop.withTimeout(
-                    CALL_TIMEOUT_MS,
+            return loop.timed(
                     writer.write(List.of(new Compare(key, revision)), List.of(new Put(key, record, Put.SAME_LEASE))));
         }
 
         private void awaitOwner(long revision, String agent, String record) {
-            mirror = KeyMirror.ofChanges(
-                    loop,
-                    StoreSource.ofKeys(store, List.of(key)),
-                    (at, changes) -> changes.forEach(change -> changed(change, agent)),
-                    revision);
+            KeyMirror.Listener<Change> listener = (at, changes) -> changes.forEach(change -> changed(change, agent));
+            mirror = KeyMirror.ofChanges(loop, StoreSource.ofKeys(store.untimed(), List.of(key)), listener, revision);
             mirror.start();
             timer = loop.after(OWNER_TIMEOUT_MS, () -> withdraw(revision, agent, record));
         }
@@ -296,8 +281,7 @@ public final class InstanceRequests {
             read().compose(stored -> stored.value().equals(request.addTo(record))
                             ? replace(revision, InstanceRequest.removeFrom(record))
                             : Future.failedFuture("the record has changed"))
-                    .onComplete(withdrawn -> fail(
-                            Kind.UNAVAILABLE,
+                    .onComplete(withdrawn -> unavailable(
                             withdrawn.succeeded() && withdrawn.result().succeeded()
                                     ? "the agent " + agent + " of " + name + " does not respond" + unchanged()
                                             + ": see 'rollcall agents'"
@@ -327,10 +311,8 @@ public final class InstanceRequests {
                 stopWaiting();
                 offer();
             } else {
-                fail(
-                        Kind.CONFLICT,
-                        "the agent " + agent + " has overwritten the request for " + name + unchanged()
-                                + ": upgrade that agent");
+                conflict("the agent " + agent + " has overwritten the request for " + name + unchanged()
+                        + ": upgrade that agent");
             }
         }
 
@@ -338,8 +320,12 @@ public final class InstanceRequests {
             return request.publicKey().isEmpty() ? ", and nothing was changed" : "";
         }
 
-        private void fail(Kind kind, String message) {
-            result.tryFail(new RequestFailedException(kind, message));
+        private void unavailable(String message) {
+            result.tryFail(new RequestFailedException(Kind.UNAVAILABLE, message));
+        }
+
+        private void conflict(String message) {
+            result.tryFail(new RequestFailedException(Kind.CONFLICT, message));
         }
 
         void stopWaiting() {

@@ -170,10 +170,8 @@ public final class LocalNode {
             try {
                 register(check);
             } catch (InvalidServiceException refused) {
-                LOG.warn(
-                        "the saved check {} of this node is dropped: {}",
-                        PlainText.escape(check.id()),
-                        refused.getMessage());
+                String id = PlainText.escape(check.id());
+                LOG.warn("the saved check {} of this node is dropped: {}", id, refused.getMessage());
             }
         }
         checks.resume(earlier.reported());
@@ -197,13 +195,9 @@ public final class LocalNode {
         List<NodeState.Check> all = new ArrayList<>(checks.ofNode(!user.exists()));
         String maintenance = registrations.agentMaintenance();
         if (maintenance != null) {
+            String reason = PlainText.escape(maintenance);
             all.add(new NodeState.Check(
-                    NodeState.MAINTENANCE,
-                    "Node Maintenance Mode",
-                    "maintenance",
-                    Status.CRITICAL,
-                    PlainText.escape(maintenance),
-                    ""));
+                    NodeState.MAINTENANCE, "Node Maintenance Mode", "maintenance", Status.CRITICAL, reason, ""));
         }
         NodeState before = state;
         state = new NodeState(settings.id(), settings.meta(), Map.of(), all);

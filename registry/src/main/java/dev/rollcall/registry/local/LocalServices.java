@@ -64,7 +64,7 @@ public final class LocalServices {
     private final LocalNode node;
     private final Handover handover;
     private final Namesakes namesakes;
-    private final @Nullable SavedServicesFile file;
+    private final Optional<SavedServicesFile> file;
 
     /**
      * Reads the services that an earlier run has saved, which blocks.
@@ -110,22 +110,23 @@ public final class LocalServices {
         this.node = new LocalNode(shared, registrations, this::saveAll);
         this.handover = new Handover(shared, registrations);
         this.namesakes = new Namesakes(shared, registrations);
-        Path saved = options.savedServices();
-        if (saved == null) {
-            this.file = null;
-        } else {
-            this.file = new SavedServicesFile(
-                    loop, saved, registrations, () -> registrations.saved(node.saved(), handover));
-            SavedServices earlier = file.read().startingAt(loop.currentTimeMillis());
-            registrations.restore(earlier);
-            node.restore(earlier.node());
-            earlier.handover().ifPresent(handover::restore);
-            // After a crash, the file must not bring back what this start has replaced or used up.
-            int kept = registrations.size() - options.configured().size();
-            if (earlier.handover().isPresent() || kept < earlier.services().size()) {
-                file.changed();
-            }
+        this.file = Optional.ofNullable(options.savedServices()).map(this::restore);
+    }
+
+    /** Continues with what an earlier run has saved. */
+    private SavedServicesFile restore(Path path) {
+        var opened =
+                new SavedServicesFile(loop, path, registrations, () -> registrations.saved(node.saved(), handover));
+        SavedServices earlier = opened.read().startingAt(loop.currentTimeMillis());
+        int expected = registrations.size() + earlier.services().size();
+        registrations.restore(earlier);
+        node.restore(earlier.node());
+        earlier.handover().ifPresent(handover::restore);
+        // After a crash, the file must not bring back what this start has replaced or used up.
+        if (earlier.handover().isPresent() || registrations.size() < expected) {
+            opened.changed();
         }
+        return opened;
     }
 
     /**
@@ -142,13 +143,7 @@ public final class LocalServices {
             List<ServiceDefinition> definitions,
             EndpointTable table,
             Duration drainDelay) {
-        this(
-                vertx,
-                store,
-                HostLookup.system(vertx),
-                agent,
-                table,
-                LocalServicesOptions.of(requireAddresses(definitions), drainDelay));
+        this(vertx, store, HostLookup.system(vertx), agent, table, optionsWithAddresses(definitions, drainDelay));
     }
 
     private LocalServices(LocalServices services, String user) {
@@ -188,14 +183,14 @@ public final class LocalServices {
         });
     }
 
-    private static List<ServiceDefinition> requireAddresses(List<ServiceDefinition> definitions) {
+    private static LocalServicesOptions optionsWithAddresses(List<ServiceDefinition> definitions, Duration drainDelay) {
         for (ServiceDefinition definition : definitions) {
             if (definition.address() == null) {
                 throw new InvalidServiceException(
                         "service " + definition.name() + " has no address: set one with ServiceDefinition.at");
             }
         }
-        return definitions;
+        return LocalServicesOptions.of(definitions, drainDelay);
     }
 
     public void start() {
@@ -266,8 +261,8 @@ public final class LocalServices {
 
     /** Returns the state of one local service; empty if there is no such instance. */
     public Future<Optional<LocalService>> find(String service, String id) {
-        return loop.call(() -> Future.succeededFuture(
-                Optional.ofNullable(registrations.find(service, id)).map(Registration::view)));
+        return loop.call(
+                () -> Future.succeededFuture(registrations.find(service, id).map(Registration::view)));
     }
 
     /**
@@ -321,7 +316,7 @@ public final class LocalServices {
                 ? writeDraining(List.of(registration), reason).otherwiseEmpty()
                 : Future.succeededFuture();
         Future<Void> gone = registrations.remove(registration, drained.compose(ignored -> registration.deregister()));
-        changed(registration, true);
+        file.ifPresent(open -> open.changed(registration, true));
         return Future.join(gone, save()).mapEmpty();
     }
 
@@ -333,14 +328,13 @@ public final class LocalServices {
             } else if (registrations.contains(registration)) {
                 LOG.warn("{}: deregistered, because it has been critical for too long", registration.name());
                 deregister(registration, Drain.CRITICAL_TOO_LONG)
-                        .onFailure(
-                                cause -> LOG.warn("{}: {}", registration.name(), String.valueOf(cause.getMessage())));
+                        .onFailure(cause -> LOG.warn("{}: {}", registration.name(), cause.getMessage()));
             }
         }
 
         @Override
         public Future<Void> save(Registration registration) {
-            changed(registration, false);
+            file.ifPresent(open -> open.changed(registration, false));
             Promise<Void> saved = Promise.promise();
             // Deferred, so that a registration and the status of its checks share one save.
             loop.run(() -> saveOrWarn(false).onComplete(saved));
@@ -463,9 +457,7 @@ public final class LocalServices {
             if (!registration.checks().report(checkId, status, output)) {
                 throw UnknownServiceException.check(registration.definition(), checkId);
             }
-            if (file != null) {
-                file.renewed(registration);
-            }
+            file.ifPresent(open -> open.renewed(registration));
             return saveOrWarn(false);
         });
     }
@@ -481,34 +473,26 @@ public final class LocalServices {
 
     private Future<Void> saveIf(boolean changed, String service, String id, boolean redefined) {
         if (changed) {
-            changed(registrations.require(service, id), redefined);
+            file.ifPresent(open -> open.changed(registrations.require(service, id), redefined));
         }
         return save();
     }
 
-    private void changed(Registration registration, boolean redefined) {
-        if (file != null) {
-            file.changed(registration, redefined);
-        }
-    }
-
     private Future<Void> save() {
-        return file == null ? Future.succeededFuture() : file.save();
+        return file.map(SavedServicesFile::save).orElseGet(Future::succeededFuture);
     }
 
     private Future<Void> saveAll() {
-        if (file != null) {
-            file.changed();
-        }
+        file.ifPresent(SavedServicesFile::changed);
         return save();
     }
 
     /** @param changed whether to record a change of any content first */
     private Future<Void> saveOrWarn(boolean changed) {
-        if (changed && file != null) {
-            file.changed();
+        if (changed) {
+            file.ifPresent(SavedServicesFile::changed);
         }
-        return file == null ? Future.succeededFuture() : file.saveOrWarn();
+        return file.map(SavedServicesFile::saveOrWarn).orElseGet(Future::succeededFuture);
     }
 
     /** Returns the faults that prevent health checks from running. */
@@ -582,27 +566,24 @@ public final class LocalServices {
                         registrations.all().stream().map(Registration::stop).toList()))
                 .eventually(node::stop)
                 .eventually(shared.probes()::close)
-                .eventually(() -> file == null ? Future.succeededFuture() : file.close())
+                .eventually(() -> file.map(SavedServicesFile::close).orElseGet(Future::succeededFuture))
                 .<Void>mapEmpty()
                 .otherwiseEmpty());
     }
 
     private Future<?> drainOrHandOver() {
-        return handover.beginStop()
-                ? Future.join(handover.moveInstances(), saveOrWarn(true))
-                : drainAndWait(
-                        registrations.all().stream()
-                                .filter(one -> one.reconciler().isInStore())
-                                .toList(),
-                        Drain.AGENT_STOPS);
+        if (handover.beginStop()) {
+            return Future.join(handover.moveInstances(), saveOrWarn(true));
+        }
+        Predicate<Registration> stored = one -> one.reconciler().isInStore();
+        return drainAndWait(registrations.all().stream().filter(stored).toList(), Drain.AGENT_STOPS);
     }
 
     private Future<List<DrainResult>> writeDraining(List<Registration> selected, Drain reason) {
         List<Future<DrainResult>> writes = selected.stream()
                 .map(registration -> registration.drain(reason, user))
                 .toList();
-        return loop.withTimeout(DRAIN_WRITE_TIMEOUT_MS, Future.all(writes))
-                .map(ignored -> writes.stream().map(Future::result).toList());
+        return loop.withTimeout(DRAIN_WRITE_TIMEOUT_MS, Future.all(writes)).map(all -> all.<DrainResult>list());
     }
 
     private Future<Void> drainAndWait(List<Registration> selected, Drain reason) {

@@ -52,7 +52,7 @@ final class Namesakes {
             return;
         }
         List<String> taken = registrations.all().stream()
-                .filter(own -> !own.isInConflict())
+                .filter(own -> !own.reconciler().isInConflict())
                 .map(Registration::name)
                 .filter(other.conflicts()::contains)
                 .toList();

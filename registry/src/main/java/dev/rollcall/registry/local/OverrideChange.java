@@ -46,16 +46,12 @@ public record OverrideChange(InstanceOverride set, Set<Part> ended, String reaso
             // In seconds first: the nanoseconds between the times of an untrusted record can overflow.
             long seconds = sent.until().getEpochSecond() - sent.since().getEpochSecond();
             long offsetSeconds = Math.abs(now.getEpochSecond() - sent.since().getEpochSecond());
-            return seconds < 0
-                            || seconds > Integer.MAX_VALUE
-                            || offsetSeconds <= Math.min(MAX_TRANSIT_SECONDS, seconds / 10)
-                    ? sent
-                    : new Origin(
-                            sent.reason(),
-                            sent.user(),
-                            sent.agent(),
-                            now,
-                            now.plus(Duration.between(sent.since(), sent.until())));
+            boolean inTransit = offsetSeconds <= Math.min(MAX_TRANSIT_SECONDS, seconds / 10);
+            if (seconds < 0 || seconds > Integer.MAX_VALUE || inTransit) {
+                return sent;
+            }
+            Instant until = now.plus(Duration.between(sent.since(), sent.until()));
+            return new Origin(sent.reason(), sent.user(), sent.agent(), now, until);
         });
         return new OverrideChange(new InstanceOverride(parts, set.weight(), set.tags()), ended, reason, user);
     }

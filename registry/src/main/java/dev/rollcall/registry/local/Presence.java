@@ -28,7 +28,6 @@ import org.slf4j.LoggerFactory;
 @API(status = API.Status.INTERNAL)
 public final class Presence {
     private static final Logger LOG = LoggerFactory.getLogger(Presence.class);
-    private static final long CALL_TIMEOUT_MS = 5_000;
     private static final long FIRST_DELAY_MS = 200;
     private static final long MIN_INTERVAL_MS = 2_000;
     private static final long DENIED_MS = 60_000;
@@ -36,9 +35,7 @@ public final class Presence {
 
     private final EventLoopExecutor loop;
     private final Registration.Shared shared;
-    private final Registrations registrations;
-    private final LocalNode node;
-    private final Handover handover;
+    private final LocalServices local;
     private final EndpointTable table;
     private final Self self;
     private final String key;
@@ -67,9 +64,7 @@ public final class Presence {
     public Presence(LocalServices local, EndpointTable table, Self self) {
         this.shared = local.shared();
         this.loop = shared.loop();
-        this.registrations = local.registrations();
-        this.node = local.node();
-        this.handover = local.handover();
+        this.local = local;
         this.table = table;
         this.self = self;
         this.key = AgentRecord.key(self.user(), shared.agent());
@@ -82,8 +77,8 @@ public final class Presence {
         loop.run(() -> {
             if (!started) {
                 started = true;
-                handover.awaitAgentRecord(() -> denied || !written.isEmpty());
-                registrations.onChange(this::changed);
+                local.handover().awaitAgentRecord(() -> denied || !written.isEmpty());
+                local.registrations().onChange(this::changed);
                 table.uses().onNew(this::changed);
                 expireUses();
             }
@@ -97,12 +92,10 @@ public final class Presence {
             if (!started || denied) {
                 return Future.succeededFuture();
             }
-            List<Op> writes = handover.beginStop()
+            List<Op> writes = local.handover().beginStop()
                     ? puts(record().encode(), shared.leases().handoverLease())
                     : List.of(new Delete(key), new Delete(key + AgentRecord.ALIVE));
-            return loop.withTimeout(
-                            CALL_TIMEOUT_MS,
-                            writing.transform(done -> shared.store().txn(List.of(), writes, List.of())))
+            return loop.timed(writing.transform(done -> shared.store().txn(List.of(), writes, List.of())))
                     .transform(done -> leave());
         });
     }
@@ -113,7 +106,7 @@ public final class Presence {
     }
 
     private AgentRecord record() {
-        List<Registration> all = registrations.all();
+        List<Registration> all = local.registrations().all();
         List<String> uses = table.uses().names();
         return new AgentRecord(
                 shared.agent().id(),
@@ -132,9 +125,9 @@ public final class Presence {
                 uses.stream().limit(AgentRecord.MAX_NAMES).toList(),
                 uses.size() > AgentRecord.MAX_NAMES,
                 null,
-                node.state(),
+                local.node().state(),
                 all.stream()
-                        .filter(Registration::isInConflict)
+                        .filter(one -> one.reconciler().isInConflict())
                         .map(Registration::name)
                         .limit(AgentRecord.MAX_CONFLICTS)
                         .toList());
@@ -183,7 +176,7 @@ public final class Presence {
             return Future.succeededFuture();
         }
         written = "";
-        return loop.withTimeout(CALL_TIMEOUT_MS, shared.store().txn(List.of(), puts(value, id), List.of()))
+        return loop.timed(shared.store().txn(List.of(), puts(value, id), List.of()))
                 .onFailure(cause -> {
                     if (cause instanceof KeyValueException refused && refused.isLeaseNotFound()) {
                         joined.notFound(id);

@@ -69,7 +69,7 @@ final class Registration {
         REQUEST
     }
 
-    /** The states follow each other in this order, except that {@link #recover} leads back to {@link #RUNNING}. */
+    /** The states follow each other in this order, except that passing checks lead back to {@link #RUNNING}. */
     private enum State {
         /** No check runs and nothing is written. The store probably has no record, so the first write needs no read. */
         NEW,
@@ -93,7 +93,7 @@ final class Registration {
 
         long drainDelayMs();
 
-        /** See {@link Registration#isInConflict}. */
+        /** See {@link InstanceReconciler#isInConflict}. */
         default void conflictChanged() {}
 
         /** The registration needs a {@link Registration#refresh}, which changes its id. */
@@ -121,23 +121,24 @@ final class Registration {
             AgentIdentity agent,
             HostAddresses addresses,
             AgentUser user,
-            Owner owner) {}
+            Owner owner) {
+        boolean isExternal() {
+            return origin == InstanceOrigin.EXTERNAL;
+        }
+    }
 
     /** @param declared the definition; registration waits for its address if that is not known yet */
     Registration(Shared shared, ServiceDefinition declared, Source source) {
         this.shared = shared;
         this.source = source;
-        this.state = isConfigured() || shared.origin() == InstanceOrigin.EXTERNAL ? State.RESUMED : State.NEW;
+        this.state = isConfigured() || shared.isExternal() ? State.RESUMED : State.NEW;
         this.declared = declared;
         this.heapBytes = isConfigured() ? 0 : declared.heapBytes();
         this.definition = declared.at(HostAddresses.UNKNOWN);
         this.modes = new InstanceModes(shared, this::modeChanged, this::save);
         this.checks = new HealthChecks(shared.loop(), shared.probes(), this::statusChanged);
-        this.criticalTimer = new CriticalTimer(
-                shared.loop(),
-                shared.store(),
-                CriticalTimer.MIN_MS,
-                () -> shared.owner().criticalTooLong(this));
+        Runnable onExpired = () -> shared.owner().criticalTooLong(this);
+        this.criticalTimer = new CriticalTimer(shared.loop(), shared.store(), CriticalTimer.MIN_MS, onExpired);
         this.reconciler = new InstanceReconciler(shared, this);
         checks.define(name(), definition.checks());
     }
@@ -161,10 +162,7 @@ final class Registration {
     }
 
     private String stableId() {
-        String id = declared.id();
-        return id != null
-                ? id
-                : String.valueOf(declared.at(HostAddresses.UNKNOWN).id());
+        return String.valueOf((declared.id() != null ? declared : declared.at(HostAddresses.UNKNOWN)).id());
     }
 
     /** Returns the state that outlasts a restart; null if there is none. */
@@ -228,11 +226,6 @@ final class Registration {
 
     InstanceReconciler reconciler() {
         return reconciler;
-    }
-
-    /** Whether another agent has registered the same id. */
-    boolean isInConflict() {
-        return reconciler.isInConflict();
     }
 
     LocalService view() {
@@ -334,7 +327,7 @@ final class Registration {
             var unused = save();
         }
         if (state == State.WITHDRAWN && checks.status().getsTraffic()) {
-            recover();
+            state = State.RUNNING;
         }
         updateCriticalTimer();
         reconciler.reconcile();
@@ -357,10 +350,6 @@ final class Registration {
         LOG.warn("{}: deregistered until it is healthy, critical for too long: {}", name(), checks.reason());
         modes.drainRecorded(0);
         reconciler.reconcile();
-    }
-
-    private void recover() {
-        enter(State.RUNNING, State.WITHDRAWN);
     }
 
     /** Sets the state of the host, whose checks count like those of this instance. */
@@ -467,7 +456,7 @@ final class Registration {
 
     /** The store has this record of an earlier run of the agent, which may have ended with a {@link Handover}. */
     void found(Instance earlier, boolean handedOver) {
-        boolean external = shared.origin() == InstanceOrigin.EXTERNAL;
+        boolean external = shared.isExternal();
         if (external || handedOver) {
             checks.takeOver(earlier.details().checks());
         } else {
@@ -485,12 +474,5 @@ final class Registration {
     void foundDeleted() {
         checks.endStart();
         statusChanged();
-    }
-
-    /** Since this revision, the store contains the instance, or no endpoint in place of a status without traffic. */
-    void applied(Instance instance, long revision) {
-        if (instance.status() == Status.DRAINING) {
-            modes.drainRecorded(revision);
-        }
     }
 }

@@ -9,15 +9,16 @@ import dev.rollcall.registry.model.ServiceDefinition;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -131,7 +132,7 @@ final class Registrations {
         savedMaintenance.putAll(saved.maintenance());
         for (ServiceDefinition definition : saved.services()) {
             String name = definition.name() + "/" + definition.id();
-            if (find(definition.name(), String.valueOf(definition.id())) != null) {
+            if (!byName.find(name).isEmpty()) {
                 LOG.info("{}: the configuration replaces the registration at runtime", name);
                 continue;
             }
@@ -207,15 +208,15 @@ final class Registrations {
 
     /** Returns the part of the {@link SavedServices} for an instance, or for the one that has its id now. */
     SavedServices.Change saved(Registration changed, boolean redefined) {
-        Registration current = contains(changed) ? changed : find(changed.service(), changed.id());
-        return current == null
-                ? new SavedServices.Change(changed.stableName(), true, null, null, null)
-                : new SavedServices.Change(
-                        current.stableName(),
-                        redefined,
-                        redefined && !current.isConfigured() ? current.declared() : null,
-                        current.modes().override().maintenance(),
-                        current.saved());
+        Registration current = contains(changed)
+                ? changed
+                : find(changed.service(), changed.id()).orElse(null);
+        if (current == null) {
+            return new SavedServices.Change(changed.stableName(), true, null, null, null);
+        }
+        ServiceDefinition service = redefined && !current.isConfigured() ? current.declared() : null;
+        String maintenance = current.modes().override().maintenance();
+        return new SavedServices.Change(current.stableName(), redefined, service, maintenance, current.saved());
     }
 
     /** Returns all registrations, without the instances that are being deregistered. */
@@ -238,11 +239,7 @@ final class Registrations {
     }
 
     Registration require(String service, String id) {
-        Registration found = find(service, id);
-        if (found == null) {
-            throw UnknownServiceException.instance(service, id);
-        }
-        return found;
+        return find(service, id).orElseThrow(() -> UnknownServiceException.instance(service, id));
     }
 
     void start() {
@@ -276,9 +273,8 @@ final class Registrations {
         if (id == null) {
             throw new InvalidServiceException("service " + definition.name() + " needs an id to be registered");
         }
-        Registration existing = find(definition.name(), id);
         ServiceDefinition named = definition.withCheckIds();
-        if (existing == null) {
+        if (find(definition.name(), id).isEmpty()) {
             requireAllowed(named.checks());
             requireRoom(1, named.checks().size(), named.heapBytes());
             Registration added = add(named, Source.REQUEST);
@@ -286,17 +282,15 @@ final class Registrations {
             startAfterDeparture(added, named.name() + "/" + id);
             return true;
         }
-        return change(
-                requireChangeable(definition.name(), id),
-                keepChecks ? withOtherChecks(named, existing.declared().checks()) : named,
-                user);
+        Registration existing = requireChangeable(definition.name(), id);
+        return change(existing, keepChecks ? withOtherChecks(named, existing) : named, user);
     }
 
-    private static ServiceDefinition withOtherChecks(ServiceDefinition definition, List<CheckDefinition> others) {
-        Set<String> ids = new HashSet<>();
-        definition.checks().forEach(check -> ids.add(check.id()));
-        List<CheckDefinition> checks = new ArrayList<>(definition.checks());
-        others.stream().filter(check -> !ids.contains(check.id())).forEach(checks::add);
+    private static ServiceDefinition withOtherChecks(ServiceDefinition definition, Registration existing) {
+        Set<String> ids = definition.checks().stream().map(CheckDefinition::id).collect(Collectors.toSet());
+        List<CheckDefinition> checks = new ArrayList<>(existing.declared().checks());
+        checks.removeIf(check -> ids.contains(check.id()));
+        checks.addAll(0, definition.checks());
         return definition.withChecks(checks);
     }
 
@@ -398,10 +392,8 @@ final class Registrations {
         return registration;
     }
 
-    @Nullable
-    Registration find(String service, String id) {
-        List<Registration> found = byName.find(service + "/" + id);
-        return found.isEmpty() ? null : found.get(0);
+    Optional<Registration> find(String service, String id) {
+        return byName.find(service + "/" + id).stream().findFirst();
     }
 
     private void startAfterDeparture(Registration added, String key) {

@@ -16,7 +16,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RenewedLease {
     private static final Logger LOG = LoggerFactory.getLogger(RenewedLease.class);
-    private static final long CALL_TIMEOUT_MS = 5_000;
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
@@ -53,9 +52,9 @@ public final class RenewedLease {
 
     /** Requests a lease. */
     public Future<Void> grant(int ttlSeconds) {
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.grant(ttlSeconds)).map(grant -> {
+        return loop.timed(store.grant(ttlSeconds)).map(grant -> {
             long granted = grant.leaseId();
-            stopRenewals();
+            detach();
             id = granted;
             keeper = new LeaseKeeper(
                     loop, grant.ttlSeconds(), () -> renew(granted).toCompletionStage(), this::lost);
@@ -86,7 +85,10 @@ public final class RenewedLease {
     long detach() {
         long detached = id;
         id = 0;
-        stopRenewals();
+        if (keeper != null) {
+            keeper.close();
+            keeper = null;
+        }
         return detached;
     }
 
@@ -96,17 +98,10 @@ public final class RenewedLease {
         if (detached == 0) {
             return Future.succeededFuture();
         }
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.revoke(detached)).recover(cause -> {
+        return loop.timed(store.revoke(detached)).recover(cause -> {
             LOG.debug("cannot revoke lease {}, it expires by TTL: {}", Long.toHexString(detached), cause.toString());
             return Future.succeededFuture();
         });
-    }
-
-    private void stopRenewals() {
-        if (keeper != null) {
-            keeper.close();
-            keeper = null;
-        }
     }
 
     private void lost() {

@@ -19,12 +19,8 @@ record SavedNode(List<CheckDefinition> checks, Map<String, ReportedStatus> repor
     static final SavedNode NONE = new SavedNode(List.of(), Map.of());
 
     JsonObject encode() {
-        return new SavedInstance("", false, reported)
-                .encode()
-                .put(
-                        "definitions",
-                        new JsonArray(
-                                checks.stream().map(DefinitionJson::encode).toList()));
+        List<JsonObject> encoded = checks.stream().map(DefinitionJson::encode).toList();
+        return new SavedInstance("", false, reported).encode().put("definitions", new JsonArray(encoded));
     }
 
     static SavedNode decode(JsonReader json) {

@@ -63,11 +63,8 @@ final class SealedText {
     private Cipher cipher(int mode, String otherKey) throws GeneralSecurityException {
         KeyAgreement agreement = KeyAgreement.getInstance(CURVE);
         agreement.init(keys.getPrivate());
-        agreement.doPhase(
-                KeyFactory.getInstance(CURVE)
-                        .generatePublic(
-                                new X509EncodedKeySpec(Base64.getDecoder().decode(otherKey))),
-                true);
+        var encoded = new X509EncodedKeySpec(Base64.getDecoder().decode(otherKey));
+        agreement.doPhase(KeyFactory.getInstance(CURVE).generatePublic(encoded), true);
         byte[] key = MessageDigest.getInstance("SHA-256").digest(agreement.generateSecret());
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
         // Each key encrypts one text, so the nonce may be constant.

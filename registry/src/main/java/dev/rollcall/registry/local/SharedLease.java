@@ -182,7 +182,7 @@ final class SharedLease {
             return;
         }
         auditWithin(AUDIT_INTERVAL_MS);
-        loop.withTimeout(CALL_TIMEOUT_MS, pool.store.leaseKeys(id))
+        loop.timed(pool.store.leaseKeys(id))
                 .compose(keys -> id == lease.id() ? compare(id, keys) : Future.succeededFuture())
                 .onFailure(cause -> {
                     if (cause instanceof KeyValueException refused && refused.isUnimplemented()) {

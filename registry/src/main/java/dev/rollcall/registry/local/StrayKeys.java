@@ -20,7 +20,6 @@ import org.slf4j.LoggerFactory;
 /** Deletes keys if they are attached to a lease that stays, a few at a time. Confined to its loop. */
 final class StrayKeys {
     private static final Logger LOG = LoggerFactory.getLogger(StrayKeys.class);
-    private static final long CALL_TIMEOUT_MS = 5_000;
     /** Their values are read, and each can have hundreds of kilobytes. */
     private static final int BATCH = 16;
 
@@ -64,7 +63,7 @@ final class StrayKeys {
             return;
         }
         List<String> keys = unwanted.stream().limit(BATCH).toList();
-        loop.withTimeout(CALL_TIMEOUT_MS, RETRY.run(() -> deleteAttached(keys))).onComplete(result -> {
+        loop.timed(RETRY.run(() -> deleteAttached(keys))).onComplete(result -> {
             if (result.failed()) {
                 LOG.debug("cannot delete {}: {}", keys, String.valueOf(result.cause()));
                 unwanted.clear();

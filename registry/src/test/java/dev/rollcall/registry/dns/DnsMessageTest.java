@@ -86,7 +86,7 @@ class DnsMessageTest {
             DnsRecord address = DnsRecord.address(target, 0, random.nextBoolean() ? "10.0.0.1" : "fd00::1");
             records.add(
                     random.nextInt(5) > 0
-                            ? DnsRecord.service(".", 0, 100, 80, target, address)
+                            ? DnsRecord.service(".", 0, 100, 80, target).withAddress(address)
                             : DnsRecord.text(".", 0, "t".repeat(random.nextInt(600))));
         }
         return records;

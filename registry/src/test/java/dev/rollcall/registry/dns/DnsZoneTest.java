@@ -322,7 +322,7 @@ class DnsZoneTest {
     @Test
     void weightOfSrvDoesNotWrap() {
         for (Map.Entry<Integer, Integer> weight : Map.of(-5, 0, 70_000, 65_535).entrySet()) {
-            DnsRecord srv = DnsRecord.service(".", 0, weight.getKey(), 80, "a.", null);
+            DnsRecord srv = DnsRecord.service(".", 0, weight.getKey(), 80, "a.");
             assertEquals(weight.getValue(), srv.raw().content().getUnsignedShort(2));
             assertEquals("0 " + weight.getValue() + " 80 a.", srv.data());
         }

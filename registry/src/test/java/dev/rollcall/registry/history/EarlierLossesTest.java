@@ -50,7 +50,7 @@ class EarlierLossesTest {
 
         EndpointTable started = table();
         EventLoopExecutor loop = new EventLoopExecutor(vertx);
-        Await.value(loop.call(() -> new EarlierLosses(loop, store, reader, started).restore()));
+        Await.value(loop.call(() -> new EarlierLosses(reader, started).restore()));
         Await.until("the suspects are listed", () -> started.snapshot().protectedServices() > 0);
 
         assertEquals("[lost [a, b, c], reduced [d]]", show(started));
@@ -73,7 +73,7 @@ class EarlierLossesTest {
 
         EndpointTable started = table();
         EventLoopExecutor loop = new EventLoopExecutor(vertx);
-        Await.value(loop.call(() -> new EarlierLosses(loop, store, reader, started).restore()));
+        Await.value(loop.call(() -> new EarlierLosses(reader, started).restore()));
         Await.until("the suspects are listed", () -> started.snapshot().protectedServices() > 0);
 
         assertEquals(

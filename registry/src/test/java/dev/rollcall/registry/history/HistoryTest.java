@@ -13,6 +13,7 @@ import dev.rollcall.registry.history.HistoryReader.Query;
 import dev.rollcall.registry.history.HistoryReader.Result;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -285,8 +286,8 @@ class HistoryTest {
     @Test
     void continuesAtOnceAfterFullQueue() {
         EventLoopExecutor loop = new EventLoopExecutor(vertx);
-        Recorder recorder =
-                new Recorder(loop, store, new Limits(0, 60_000), new Backoff(3_600_000, 3_600_000, new Random(1)));
+        Recorder recorder = new Recorder(
+                new TimedStore(loop, store), new Limits(0, 60_000), new Backoff(3_600_000, 3_600_000, new Random(1)));
         loop.run(() -> recorder.start(new Compare("recorder", 0)));
         Records.put(store, "orders", "o1");
         awaitEvents("orders", "registered");

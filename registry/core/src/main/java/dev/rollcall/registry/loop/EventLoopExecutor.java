@@ -16,6 +16,8 @@ import org.apiguardian.api.API;
  * {@link #call} may be called from any thread, the other methods only on the loop.
  */
 public final class EventLoopExecutor implements EventLoop {
+    private static final long CALL_TIMEOUT_MS = 5_000;
+
     private final Vertx vertx;
     private final Scheduler scheduler;
 
@@ -107,6 +109,12 @@ public final class EventLoopExecutor implements EventLoop {
     @Override
     public void cancel(long timerId) {
         scheduler.cancel(timerId);
+    }
+
+    /** Like {@link #withTimeout}, with the time that one call of the store may take. */
+    @API(status = API.Status.INTERNAL)
+    public <T> Future<T> timed(Future<T> call) {
+        return withTimeout(CALL_TIMEOUT_MS, call);
     }
 
     /**

@@ -17,17 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Keys of a {@link KeyValue} as the source of a mirror: all with a prefix, or a few single ones. */
-public final class StoreSource implements KeySource<Change> {
-    private final KeyValue store;
-    private final List<String> keys;
-    private final boolean prefix;
-
-    private StoreSource(KeyValue store, List<String> keys, boolean prefix) {
-        this.store = store;
-        this.keys = keys;
-        this.prefix = prefix;
-    }
-
+public record StoreSource(KeyValue store, List<String> keys, boolean prefix) implements KeySource<Change> {
     /** @param prefix ends with an ASCII character */
     public static StoreSource ofPrefix(KeyValue store, String prefix) {
         return new StoreSource(store, List.of(prefix), true);
@@ -62,15 +52,13 @@ public final class StoreSource implements KeySource<Change> {
         int last = from.length() - 1;
         String to = key == null ? from.substring(0, last) + (char) (from.charAt(last) + 1) : from + '\0';
         return store.sample(new Range(from, to, query.limit(), false, query.revision(), false), query.minModRevision())
-                .map(sample -> new Sample(
-                        sample.storeId(),
-                        sample.revision(),
-                        sample.keys(),
-                        sample.pairs().stream()
-                                .map(pair -> version(new Change(pair, false)))
-                                .toList()))
+                .map(sample -> new Sample(sample.storeId(), sample.revision(), sample.keys(), versions(sample.pairs())))
                 .recover(this::withoutSample)
                 .toCompletionStage();
+    }
+
+    private List<Version> versions(List<Pair> pairs) {
+        return pairs.stream().map(pair -> version(new Change(pair, false))).toList();
     }
 
     private Future<Sample> withoutSample(Throwable cause) {

@@ -1,8 +1,10 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.mirror;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Get;
+import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Page;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Range;
@@ -11,17 +13,16 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
-/** Reads all pairs with a prefix in pages, all at the same revision. */
-record RangeReader(EventLoopExecutor loop, KeyValue store) {
-    private static final long CALL_TIMEOUT_MS = 5_000;
-
+/** Calls of a store that have a timeout, and complete on one loop. */
+public record TimedStore(EventLoopExecutor loop, KeyValue untimed) {
     /**
-     * Reads the pairs of a range; its limit is the size of a page. Returns the revision at which they were read.
+     * Reads the pairs of a range in pages of the size of its limit, all at the same revision. Returns that revision.
      *
      * @param pairs receives each pair, in key order
      */
-    Future<Long> read(Range range, Consumer<Pair> pairs) {
+    public Future<Long> read(Range range, Consumer<Pair> pairs) {
         return page(range).compose(page -> {
             page.pairs().forEach(pairs);
             long revision = range.revision() == 0 ? page.revision() : range.revision();
@@ -35,18 +36,27 @@ record RangeReader(EventLoopExecutor loop, KeyValue store) {
         });
     }
 
-    /** Reads a single key. */
-    Future<TxnResult> get(String key) {
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(new Get(key)), List.of()));
+    /** Reads single keys together. */
+    public Future<TxnResult> get(String... keys) {
+        return txn(List.of(), Stream.of(keys).<Op>map(Get::new).toList());
+    }
+
+    public Future<Optional<Pair>> find(String key) {
+        return get(key).map(read -> read.found().stream().findFirst());
     }
 
     /** Reads a single key as it was at a revision. */
-    Future<Optional<Pair>> get(String key, long revision) {
+    public Future<Optional<Pair>> find(String key, long revision) {
         return page(new Range(key, key + '\0', 1, false, revision, false))
                 .map(page -> page.pairs().stream().findFirst());
     }
 
-    Future<Page> page(Range range) {
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.range(range));
+    public Future<Page> page(Range range) {
+        return loop.timed(untimed.range(range));
+    }
+
+    /** Runs the operations if all conditions are true. */
+    public Future<TxnResult> txn(List<Compare> conditions, List<Op> operations) {
+        return loop.timed(untimed.txn(conditions, operations, List.of()));
     }
 }
