@@ -3,14 +3,14 @@ package dev.rollcall.agent.consul;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.client.RangePages;
+import dev.rollcall.agent.consul.RefusedOperation.Kind;
 import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.net.store.LeaseKeeper;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.KeyValue;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.Json;
@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -88,7 +89,7 @@ public final class AgentSessions {
     Future<Void> admit(Session session) {
         if (isNeededBy(session) && units.get() + units(session) > MAX_SESSIONS) {
             throw new RefusedOperation(
-                    RefusedOperation.Kind.BUSY,
+                    Kind.BUSY,
                     "too many sessions without a TTL or with checks of services (limit " + MAX_SESSIONS
                             + "): add a TTL, or destroy sessions");
         }
@@ -98,28 +99,29 @@ public final class AgentSessions {
         return checks(session)
                 .compose(state -> state.failure() == null
                         ? Future.succeededFuture()
-                        : Future.failedFuture(
-                                new RefusedOperation(RefusedOperation.Kind.FAILED_CHECK, state.failure())));
+                        : Future.failedFuture(new RefusedOperation(Kind.FAILED_CHECK, state.failure())));
     }
 
     private Future<SessionChecks.State> checks(Session session) {
-        return lookup.isStale()
-                ? Future.failedFuture(new RefusedOperation(
-                        RefusedOperation.Kind.BUSY, "this agent has not loaded the health checks yet: try again"))
-                : ownChecks(session)
-                        .compose(own -> !own.missing()
-                                ? Future.succeededFuture(own)
-                                : catalog.withInstancesOf(session.node())
-                                        .compose(services -> checks(session, services)));
+        if (lookup.isStale()) {
+            return Future.failedFuture(
+                    new RefusedOperation(Kind.BUSY, "this agent has not loaded the health checks yet: try again"));
+        }
+        return ownChecks(session)
+                .compose(own -> own.missing()
+                        ? catalog.withInstancesOf(session.node()).compose(services -> checks(session, services))
+                        : Future.succeededFuture(own));
     }
 
     /** Any record can claim a node, so the node itself and the registrations of this agent are searched first. */
     private Future<SessionChecks.State> ownChecks(Session session) {
         return nodes.ownServices(session)
-                .compose(names -> Future.all(names.stream()
-                        .map(name -> lookup.inspect(name).map(Lookup.Found::view))
-                        .toList()))
+                .compose(names -> Future.all(names.stream().map(this::view).toList()))
                 .compose(views -> checks(session, views.list()));
+    }
+
+    private Future<ServiceView> view(String service) {
+        return lookup.inspect(service).map(Lookup.Found::view);
     }
 
     private Future<SessionChecks.State> checks(Session session, List<ServiceView> services) {
@@ -127,17 +129,14 @@ public final class AgentSessions {
     }
 
     /** Fails if no user of this agent may renew or end a session, whose creator has a token that will expire. */
-    Future<Void> requireRenewable(Session session) {
+    Future<Boolean> requireRenewable(Session session) {
         return SessionUsers.asAny(users.own(), client -> Sessions.renew(client, session))
-                .<Void>mapEmpty()
-                .recover(cause -> Future.failedFuture(
-                        SessionUsers.isDenied(cause)
-                                ? new RefusedOperation(
-                                        RefusedOperation.Kind.DENIED,
-                                        "Permission denied: this agent cannot renew or end the session ("
-                                                + cause.getMessage()
-                                                + "): add a TTL and leave out checks of services, use a token of 'rollcall token create', or permit its --agent-user to write consul/")
-                                : cause));
+                .recover(cause -> {
+                    String text = "Permission denied: this agent cannot renew or end the session (" + cause.getMessage()
+                            + "): add a TTL and leave out checks of services, use a token of 'rollcall token create', or permit its --agent-user to write consul/";
+                    return Future.failedFuture(
+                            SessionUsers.isDenied(cause) ? new RefusedOperation(Kind.DENIED, text) : cause);
+                });
     }
 
     /** Adds a new session, if it needs this agent. The credentials of its creator stay in memory only. */
@@ -180,14 +179,11 @@ public final class AgentSessions {
         boolean poll = count % REVIEWS_PER_POLL == 0;
         sessions.values().forEach(tracked -> tracked.review(poll));
         if ((poll || count < GRACE_REVIEWS) && loading.compareAndSet(false, true)) {
+            Consumer<List<KeyValue>> adoptOwn = page -> Session.decodeAll(page)
+                    .filter(session -> session.isOf(node) || session.isKeptBy(node))
+                    .forEach(this::adopt);
             SessionUsers.asAny(
-                            users.own(),
-                            client -> new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, false)
-                                    .forEach(page -> page.stream()
-                                            .map(Session::decode)
-                                            .filter(session ->
-                                                    session != null && (session.isOf(node) || session.isKeptBy(node)))
-                                            .forEach(this::adopt)))
+                            users.own(), client -> Sessions.pages(client, false).forEach(adoptOwn))
                     // Most agents lack the permission for good, and each attempt would count as a refusal.
                     .onFailure(cause -> loading.set(EtcdError.PERMISSION_DENIED.matches(cause)))
                     .onFailure(
@@ -227,7 +223,7 @@ public final class AgentSessions {
 
         synchronized void start() {
             if (isRenewed(session) && !closed) {
-                LeaseKeeper created = new LeaseKeeper(
+                keeper = new LeaseKeeper(
                         loop,
                         Sessions.AGENT_TTL_SECONDS,
                         () -> SessionUsers.asAny(clients, this::renew)
@@ -235,8 +231,7 @@ public final class AgentSessions {
                                 .map(alive -> alive ? Sessions.AGENT_TTL_SECONDS : 0L)
                                 .toCompletionStage(),
                         () -> remove(session.id()));
-                keeper = created;
-                loop.run(created::renewNow);
+                loop.run(keeper::renewNow);
             }
             observe();
         }
@@ -291,14 +286,11 @@ public final class AgentSessions {
         /** @param view as delivered, because the check may pass again in the current snapshot; null for the node */
         private void changed(@Nullable ServiceView view, Set<String> services) {
             List<Future<ServiceView>> views = services.stream()
-                    .map(name -> view != null && name.equals(view.name())
-                            ? Future.succeededFuture(view)
-                            : lookup.inspect(name).map(Lookup.Found::view))
+                    .map(name -> view != null && name.equals(view.name()) ? Future.succeededFuture(view) : view(name))
                     .toList();
             Future.all(views).compose(all -> checks(session, all.list())).onSuccess(state -> {
-                String failure = state.failure();
-                if (failure != null) {
-                    fail(failure);
+                if (state.failure() != null) {
+                    fail(state.failure());
                 }
             });
         }
@@ -309,11 +301,11 @@ public final class AgentSessions {
             }
             failed = true;
             close();
-            end().onSuccess(ended -> LOG.info(
-                            "Consul sessions: ended session {}: {}", Json.encode(session.id()), Json.encode(failure)))
+            String id = Json.encode(session.id());
+            end().onSuccess(ended -> LOG.info("Consul sessions: ended session {}: {}", id, Json.encode(failure)))
                     .onFailure(cause -> LOG.warn(
                             "Consul sessions: cannot end session {}, whose check has failed; retrying: {}",
-                            Json.encode(session.id()),
+                            id,
                             cause.getMessage()));
         }
 

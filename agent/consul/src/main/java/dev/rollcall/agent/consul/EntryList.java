@@ -6,7 +6,6 @@ import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.RangePages;
 import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.storage.api.KeyValue;
-import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
@@ -20,21 +19,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The entries of all keys with a prefix, as in Consul's responses. */
-public final class EntryList extends ListSource {
-    private final EtcdClient client;
-    private final boolean stale;
+public final class EntryList {
+    private EntryList() {}
 
-    public EntryList(EtcdClient client, ByteString prefix, boolean stale) {
-        super(new RangePages(client, KeyRange.prefix(StoreKeys.value(prefix)), false, stale));
-        this.client = client;
-        this.stale = stale;
-    }
-
-    @Override
-    public Future<List<?>> next() {
-        return pages.next()
-                .compose(page -> withDetails(client, page, pages.revision(), stale))
-                .map(entries -> entries);
+    public static ListSource of(EtcdClient client, ByteString prefix, boolean stale) {
+        RangePages pages = new RangePages(client, KeyRange.prefix(StoreKeys.value(prefix)), false, stale);
+        return new ListSource(
+                pages,
+                page -> withDetails(client, page, pages.revision(), stale).map(List::copyOf));
     }
 
     /** Adds the flags and locks to a page of values, read at its revision. */
@@ -63,11 +55,8 @@ public final class EntryList extends ListSource {
     }
 
     private static RequestOp range(ByteString first, ByteString last, long revision, boolean stale) {
-        return TxnParts.get(RangeRequest.newBuilder()
-                .setKey(first)
-                .setRangeEnd(KeyRange.after(last))
-                .setRevision(revision)
-                .setSerializable(stale));
+        KeyRange range = new KeyRange(first, KeyRange.after(last));
+        return TxnParts.get(range.request().setRevision(revision).setSerializable(stale));
     }
 
     private static Map<ByteString, KeyValue> byKey(TxnResponse response, int index, ByteString prefix) {

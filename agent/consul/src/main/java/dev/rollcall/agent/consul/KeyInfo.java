@@ -30,10 +30,8 @@ record KeyInfo(long flags, long lockIndex) {
     }
 
     ByteString encode() {
-        return ByteString.copyFromUtf8(new JsonObject()
-                .put("Flags", unsigned(flags))
-                .put("LockIndex", lockIndex)
-                .encode());
+        JsonObject json = JsonObject.of("Flags", unsigned(flags), "LockIndex", lockIndex);
+        return ByteString.copyFromUtf8(json.encode());
     }
 
     /** Returns flags as a JSON number. */

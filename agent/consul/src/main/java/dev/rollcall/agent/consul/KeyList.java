@@ -12,38 +12,31 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The names of all keys with a prefix. With a separator, keys that contain it after the prefix are combined to folders. */
-public final class KeyList extends ListSource {
-    private final int prefixLength;
-    /** Has one character for each byte. */
-    private final String separator;
-
-    private ByteString folder = ByteString.EMPTY;
+public final class KeyList {
+    private KeyList() {}
 
     /** @param separator end of a folder name; empty to list all keys */
-    public KeyList(EtcdClient client, ByteString prefix, ByteString separator, boolean stale) {
-        super(new RangePages(client, KeyRange.prefix(StoreKeys.value(prefix)), true, stale));
-        this.prefixLength = prefix.size();
-        this.separator = separator.toString(ISO_8859_1);
-    }
-
-    @Override
-    public Future<List<?>> next() {
-        return pages.next().map(page -> {
+    public static ListSource of(EtcdClient client, ByteString prefix, ByteString separator, boolean stale) {
+        RangePages pages = new RangePages(client, KeyRange.prefix(StoreKeys.value(prefix)), true, stale);
+        // Has one character for each byte.
+        String end = separator.toString(ISO_8859_1);
+        return new ListSource(pages, page -> {
+            ByteString folder = ByteString.EMPTY;
             List<String> names = new ArrayList<>();
             for (KeyValue pair : page) {
                 ByteString key = StoreKeys.strip(StoreKeys.VALUES, pair.getKey());
                 if (!folder.isEmpty() && key.startsWith(folder)) {
                     continue;
                 }
-                int at = separator.isEmpty() ? -1 : key.toString(ISO_8859_1).indexOf(separator, prefixLength);
-                folder = at < 0 ? ByteString.EMPTY : key.substring(0, at + separator.length());
+                int at = separator.isEmpty() ? -1 : key.toString(ISO_8859_1).indexOf(end, prefix.size());
+                folder = at < 0 ? ByteString.EMPTY : key.substring(0, at + end.length());
                 names.add((at < 0 ? key : folder).toStringUtf8());
             }
             if (!pages.isDone() && !folder.isEmpty()) {
                 // A folder can have any number of keys.
                 pages.skipTo(KeyRange.prefix(StoreKeys.value(folder)).end());
             }
-            return names;
+            return Future.succeededFuture(names);
         });
     }
 }

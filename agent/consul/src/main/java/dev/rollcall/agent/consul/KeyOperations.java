@@ -5,6 +5,7 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.TxnParts;
+import dev.rollcall.agent.consul.RefusedOperation.Kind;
 import dev.rollcall.registry.port.CompareAndRetry;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.RangeRequest;
@@ -25,9 +26,7 @@ import java.util.function.BooleanSupplier;
 public record KeyOperations(EtcdClient client, BooleanSupplier authentication) {
     /** A write starts again only if another one has changed the lock or the flags of the key, or a compared value. */
     public static final CompareAndRetry RETRY = new CompareAndRetry(
-            50,
-            () -> new RefusedOperation(
-                    RefusedOperation.Kind.BUSY, "too many concurrent changes of this key: try again"));
+            50, () -> new RefusedOperation(Kind.BUSY, "too many concurrent changes of this key: try again"));
 
     /** Locks whose markers one transaction deletes; less than the default limit of operations. */
     private static final int MAX_DELETED_LOCKS = 100;
@@ -65,13 +64,12 @@ public record KeyOperations(EtcdClient client, BooleanSupplier authentication) {
 
     /** A write that changes nothing needs the permission too. The store checks the branch that does not run. */
     public Future<?> requirePermission(List<ByteString> keys) {
-        return authentication.getAsBoolean() && !keys.isEmpty()
-                ? client.txn(TxnRequest.newBuilder()
-                        .addAllFailure(keys.stream()
-                                .map(key -> TxnParts.delete(StoreKeys.value(key)))
-                                .toList())
-                        .build())
-                : Future.succeededFuture();
+        if (!authentication.getAsBoolean() || keys.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        keys.forEach(key -> txn.addFailure(TxnParts.delete(StoreKeys.value(key))));
+        return client.txn(txn.build());
     }
 
     /** The session ended after the state was read: its record and its locks are gone, so that the next attempt sees it. */

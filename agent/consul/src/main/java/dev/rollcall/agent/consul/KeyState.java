@@ -9,6 +9,7 @@ import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,29 +52,18 @@ public record KeyState(
     }
 
     private static List<RequestOp> reads(ByteString key, boolean withoutValue, boolean serializable, long revision) {
-        RangeRequest all = RangeRequest.newBuilder()
-                .setSerializable(serializable)
-                .setRevision(revision)
-                .build();
-        return List.of(
-                read(all, StoreKeys.value(key), withoutValue),
-                read(all, StoreKeys.info(key), false),
-                read(all, StoreKeys.lock(key), false),
-                read(all, StoreKeys.lockDelay(key), false));
+        return Stream.of(StoreKeys.VALUES, StoreKeys.INFO, StoreKeys.LOCKS, StoreKeys.LOCK_DELAYS)
+                .map(part -> TxnParts.get(RangeRequest.newBuilder()
+                        .setKey(part.concat(key))
+                        .setKeysOnly(withoutValue && part.equals(StoreKeys.VALUES))
+                        .setSerializable(serializable)
+                        .setRevision(revision)))
+                .toList();
     }
 
-    private static RequestOp read(RangeRequest options, ByteString storeKey, boolean keysOnly) {
-        return TxnParts.get(options.toBuilder().setKey(storeKey).setKeysOnly(keysOnly));
-    }
-
-    static KeyState of(TxnResponse response) {
-        return new KeyState(
-                response.getHeader().getRevision(),
-                response.getSucceeded(),
-                found(response, 0),
-                found(response, 1),
-                found(response, 2),
-                found(response, 3));
+    static KeyState of(TxnResponse txn) {
+        long revision = txn.getHeader().getRevision();
+        return new KeyState(revision, txn.getSucceeded(), found(txn, 0), found(txn, 1), found(txn, 2), found(txn, 3));
     }
 
     private static @Nullable KeyValue found(TxnResponse response, int index) {

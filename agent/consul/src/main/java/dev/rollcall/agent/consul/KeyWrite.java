@@ -54,14 +54,10 @@ public record KeyWrite(ByteString key, ByteString value, long flags, Condition c
                 return holder == null && state.lockDelay() == null ? lock(state, session) : Plan.REFUSED;
             }
         } else if (condition instanceof Release release) {
-            return release.sessionId().equals(holder)
-                    ? new Plan(
-                            true,
-                            write(state, after, 0)
-                                    .addSuccess(TxnParts.delete(StoreKeys.lock(key)))
-                                    .addSuccess(TxnParts.delete(StoreKeys.lockDelay(key)))
-                                    .build())
-                    : Plan.REFUSED;
+            TxnRequest.Builder unlock = write(state, after, 0)
+                    .addSuccess(TxnParts.delete(StoreKeys.lock(key)))
+                    .addSuccess(TxnParts.delete(StoreKeys.lockDelay(key)));
+            return release.sessionId().equals(holder) ? new Plan(true, unlock.build()) : Plan.REFUSED;
         } else if (condition instanceof IfUnchanged expected && expected.modifyIndex() != state.modifyIndex()) {
             return Plan.REFUSED;
         }

@@ -1,27 +1,19 @@
 package dev.rollcall.agent.consul;
 
 import dev.rollcall.agent.client.RangePages;
+import dev.rollcall.storage.api.KeyValue;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.function.Function;
 
-/** Provides the elements of a JSON list in parts. */
-public abstract class ListSource {
-    final RangePages pages;
-
-    ListSource(RangePages pages) {
-        this.pages = pages;
-    }
-
+/**
+ * Provides the elements of a JSON list in parts.
+ *
+ * @param elements converts a page of the store
+ */
+public record ListSource(RangePages pages, Function<List<KeyValue>, Future<List<?>>> elements) {
     /** Reads the next elements. A part can be empty although more follow. */
-    public abstract Future<List<?>> next();
-
-    /** Whether all elements have been read. */
-    public final boolean isDone() {
-        return pages.isDone();
-    }
-
-    /** Revision of the store that the list shows; known after the first part. */
-    public final long revision() {
-        return pages.revision();
+    public Future<List<?>> next() {
+        return pages.next().compose(elements);
     }
 }

@@ -9,6 +9,7 @@ import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,16 +36,16 @@ public record Session(String id, long lease, long createIndex, JsonObject defini
             if (!(Json.decodeValue(Buffer.buffer(record.getValue().toByteArray())) instanceof JsonObject json)) {
                 return null;
             }
-            Object delayLease = json.remove(LOCK_DELAY_LEASE);
-            return new Session(
-                    StoreKeys.strip(StoreKeys.SESSIONS, record.getKey()).toStringUtf8(),
-                    record.getLease(),
-                    record.getCreateRevision(),
-                    json,
-                    delayLease instanceof String hex ? Long.parseUnsignedLong(hex, 16) : 0);
+            long delayLease = json.remove(LOCK_DELAY_LEASE) instanceof String hex ? Long.parseUnsignedLong(hex, 16) : 0;
+            String id = StoreKeys.strip(StoreKeys.SESSIONS, record.getKey()).toStringUtf8();
+            return new Session(id, record.getLease(), record.getCreateRevision(), json, delayLease);
         } catch (DecodeException | NumberFormatException malformed) {
             return null;
         }
+    }
+
+    static Stream<Session> decodeAll(List<KeyValue> records) {
+        return records.stream().map(Session::decode).filter(Objects::nonNull);
     }
 
     /** Encodes the record. Leases are hexadecimal, as in etcdctl. */

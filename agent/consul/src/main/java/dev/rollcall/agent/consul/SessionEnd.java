@@ -24,8 +24,7 @@ record SessionEnd(EtcdClient client, Session session) {
             return marked.compose(done -> revoke(session.lease()));
         }
         // Markers that cannot be moved prevent new locks until their lease expires. The second pass moves those of
-        // locks
-        // that the session has acquired during the first.
+        // locks that the session has acquired during the first.
         return marked.otherwiseEmpty()
                 .compose(done -> revoke(session.lease()))
                 .compose(revoked -> delayLocks(delayLease, StoreKeys.LOCK_DELAYS)

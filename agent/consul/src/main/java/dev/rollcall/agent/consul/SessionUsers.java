@@ -10,6 +10,7 @@ import io.vertx.core.Vertx;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -23,14 +24,7 @@ final class SessionUsers {
     private final List<EtcdClient> own;
     private final Map<Backend, Shared> creators = new HashMap<>();
 
-    private static final class Shared {
-        final EtcdClient client;
-        int sessions;
-
-        Shared(EtcdClient client) {
-            this.client = client;
-        }
-    }
+    private record Shared(EtcdClient client, AtomicInteger sessions) {}
 
     SessionUsers(Vertx vertx, List<EtcdClient> own) {
         this.vertx = vertx;
@@ -46,14 +40,15 @@ final class SessionUsers {
         if (creator == null) {
             return own;
         }
-        Shared shared = creators.computeIfAbsent(creator, backend -> new Shared(new EtcdClient(vertx, backend)));
-        shared.sessions++;
+        Shared shared = creators.computeIfAbsent(
+                creator, backend -> new Shared(new EtcdClient(vertx, backend), new AtomicInteger()));
+        shared.sessions.incrementAndGet();
         return Stream.concat(Stream.of(shared.client), own.stream()).toList();
     }
 
     synchronized void release(@Nullable Backend creator) {
         Shared shared = creator == null ? null : creators.get(creator);
-        if (shared != null && --shared.sessions == 0) {
+        if (shared != null && shared.sessions.decrementAndGet() == 0) {
             creators.remove(creator);
             var unused = shared.client.close();
         }

@@ -13,9 +13,9 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,30 +102,26 @@ public record Sessions(
 
     /** Returns a session with the revision of the store; null if it does not exist. */
     public Future<Found> find(String id, boolean stale) {
-        RangeRequest request = RangeRequest.newBuilder()
-                .setKey(StoreKeys.session(id))
-                .setSerializable(stale)
-                .build();
-        return client.call(EtcdMethod.RANGE, request, RangeResponse.parser()).map(response -> {
-            List<KeyValue> pairs = response.getKvsList();
-            return new Found(response.getHeader().getRevision(), pairs.isEmpty() ? null : Session.decode(pairs.get(0)));
-        });
+        RangeRequest.Builder request =
+                KeyRange.key(StoreKeys.session(id)).request().setSerializable(stale);
+        return client.call(EtcdMethod.RANGE, request.build(), RangeResponse.parser())
+                .map(response -> {
+                    List<KeyValue> pairs = response.getKvsList();
+                    return new Found(
+                            response.getHeader().getRevision(), pairs.isEmpty() ? null : Session.decode(pairs.get(0)));
+                });
     }
 
     /** Lists the sessions of a node; all if that is null. */
     public ListSource list(@Nullable String ofNode, boolean stale) {
-        return new ListSource(new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, stale)) {
-            @Override
-            public Future<List<?>> next() {
-                return pages.next()
-                        .map(page -> page.stream()
-                                .map(Session::decode)
-                                .filter(Objects::nonNull)
-                                .filter(session -> ofNode == null || session.isOf(ofNode))
-                                .map(Session::toJson)
-                                .toList());
-            }
-        };
+        return new ListSource(pages(client, stale), page -> {
+            Stream<Session> found = Session.decodeAll(page).filter(session -> ofNode == null || session.isOf(ofNode));
+            return Future.succeededFuture(found.map(Session::toJson).toList());
+        });
+    }
+
+    static RangePages pages(EtcdClient client, boolean stale) {
+        return new RangePages(client, KeyRange.prefix(StoreKeys.SESSIONS), false, stale);
     }
 
     /** @param session null if there is none with this id */
@@ -154,12 +150,9 @@ public record Sessions(
 
     /** Ends a session, which releases its locks or deletes their keys. Succeeds if it does not exist. */
     public Future<Void> destroy(String id) {
-        return find(id, false).compose(found -> {
-            Session session = found.session();
-            if (session == null) {
-                return Future.succeededFuture();
-            }
-            return new SessionEnd(client, session).run().onSuccess(ended -> bound.remove(id));
-        });
+        return find(id, false)
+                .compose(found -> found.session() == null
+                        ? Future.succeededFuture()
+                        : new SessionEnd(client, found.session()).run().onSuccess(ended -> bound.remove(id)));
     }
 }

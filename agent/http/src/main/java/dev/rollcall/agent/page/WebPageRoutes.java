@@ -5,6 +5,7 @@ import dev.rollcall.agent.http.AllowedMethods;
 import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.net.text.Sha256;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
@@ -68,18 +69,13 @@ public record WebPageRoutes(boolean writes) {
         }
         String name = path.equals(PATH) ? "index.html" : path.substring(PATH.length());
         Matcher file = FILE.matcher(name);
-        if (!file.matches()) {
-            Problem.send(context, 404, "unknown path " + path);
-            return;
-        }
-        String type = MEDIA_TYPES.getOrDefault(file.group(1), "");
-        context.vertx()
-                .executeBlocking(() -> read(name), false)
-                .onSuccess(content -> {
+        Future<@Nullable Buffer> found =
+                file.matches() ? context.vertx().executeBlocking(() -> read(name), false) : Future.succeededFuture();
+        found.onSuccess(content -> {
                     if (content == null) {
                         Problem.send(context, 404, "unknown path " + path);
                     } else {
-                        send(context, type, content);
+                        send(context, MEDIA_TYPES.getOrDefault(file.group(1), ""), content);
                     }
                 })
                 .onFailure(context::fail);

@@ -44,11 +44,9 @@ final class Resources {
                 .build();
         Any api = extension(
                 "extensions.filters.network.http_connection_manager.v3.HttpConnectionManager", manager.toByteString());
-        return ResourceType.LISTENER.pack(Listener.newBuilder()
-                .setName(name)
-                .setApiListener(Listener.ApiListener.newBuilder().setApiListener(api))
-                .build()
-                .toByteString());
+        Listener.Builder listener = Listener.newBuilder().setName(name);
+        listener.setApiListener(Listener.ApiListener.newBuilder().setApiListener(api));
+        return ResourceType.LISTENER.pack(listener.build().toByteString());
     }
 
     static Any cluster(String name, Protocol protocol) {
@@ -69,11 +67,8 @@ final class Resources {
 
     /** @param localities from {@link Assignments#encode}. Concatenated messages are one message */
     static Any assignment(String name, ByteString localities) {
-        return ResourceType.ASSIGNMENT.pack(ClusterLoadAssignment.newBuilder()
-                .setClusterName(name)
-                .build()
-                .toByteString()
-                .concat(localities));
+        ClusterLoadAssignment.Builder named = ClusterLoadAssignment.newBuilder().setClusterName(name);
+        return ResourceType.ASSIGNMENT.pack(named.build().toByteString().concat(localities));
     }
 
     private static Any extension(String type, ByteString value) {

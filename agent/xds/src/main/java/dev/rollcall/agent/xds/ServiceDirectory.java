@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -99,7 +100,8 @@ final class ServiceDirectory {
         Map<String, Protocol.Votes> votes = new HashMap<>();
         Map<String, String> names = new TreeMap<>();
         SubsetClusters subsets = new SubsetClusters(subsetBytes);
-        catalog.forEach(page -> count(page, votes, names, subsets)).onComplete(read -> {
+        Consumer<ServiceView> count = view -> count(view, votes, names, subsets);
+        catalog.forEach(page -> page.forEach(count)).onComplete(read -> {
             if (read.succeeded() && !listeners.isEmpty()) {
                 replace(votes, names, subsets);
             } else if (read.failed() && !failing) {
@@ -119,18 +121,14 @@ final class ServiceDirectory {
     }
 
     private void count(
-            List<ServiceView> page,
-            Map<String, Protocol.Votes> votes,
-            Map<String, String> names,
-            SubsetClusters subsets) {
-        for (ServiceView view : page) {
-            if (!view.instances().isEmpty() && votes.size() <= maxServices) {
-                votes.computeIfAbsent(view.name(), name -> new Protocol.Votes()).add(view.instances(), "");
-                view.instances().forEach(subsets::add);
-                String name = view.registeredName();
-                if (!name.equals(view.name()) && HOST.matcher(name).matches()) {
-                    names.putIfAbsent(view.name(), name);
-                }
+            ServiceView view, Map<String, Protocol.Votes> votes, Map<String, String> names, SubsetClusters subsets) {
+
+        if (!view.instances().isEmpty() && votes.size() <= maxServices) {
+            votes.computeIfAbsent(view.name(), name -> new Protocol.Votes()).add(view.instances(), "");
+            view.instances().forEach(subsets::add);
+            String name = view.registeredName();
+            if (!name.equals(view.name()) && HOST.matcher(name).matches()) {
+                names.putIfAbsent(view.name(), name);
             }
         }
     }

@@ -18,6 +18,7 @@ import dev.rollcall.registry.table.Targets;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -30,6 +31,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -133,9 +135,8 @@ final class XdsStream implements CallListener {
             Node node = request.getNode();
             String program = node.getUserAgentName().isEmpty() ? "" : " (" + node.getUserAgentName() + ")";
             client = text(node.getId() + program).strip() + " at " + call.remoteAddress();
-            zone = node.getLocality().getZone().length() > MAX_TEXT
-                    ? ""
-                    : node.getLocality().getZone();
+            String given = node.getLocality().getZone();
+            zone = given.length() > MAX_TEXT ? "" : given;
         }
         // Only the aggregated service needs the type.
         ResourceType type =
@@ -276,15 +277,13 @@ final class XdsStream implements CallListener {
         context.owner().cancelTimer(recheckTimer);
         List<Watch> asked = List.copyOf(watches.values());
         Map<String, Listed> listed = listed();
-        scope.select(() -> Stream.concat(
-                                asked.stream()
-                                        .flatMap(watch -> watch.candidates.stream())
-                                        .map(Target::service),
-                                listed == null
-                                        ? Stream.empty()
-                                        : listed.values().stream().map(Listed::service))
-                        .toList())
-                .onComplete(result -> endCheck(asked, listed, result));
+        Collection<Listed> clusters = listed == null ? List.of() : listed.values();
+        Supplier<Collection<String>> services = () -> {
+            Stream<Target> targets = asked.stream().flatMap(watch -> watch.candidates.stream());
+            return Stream.concat(targets.map(Target::service), clusters.stream().map(Listed::service))
+                    .toList();
+        };
+        scope.select(services).onComplete(result -> endCheck(asked, listed, result));
     }
 
     private void endCheck(
@@ -417,13 +416,8 @@ final class XdsStream implements CallListener {
                 : type == ResourceType.LISTENER || (readable != null && resumption != Resumption.LASTING);
         if (known) {
             unsentLists.remove(type);
-            respond(
-                    type,
-                    type == ResourceType.CLUSTER
-                            ? clusters(byName)
-                            : byName.stream()
-                                    .map(watch -> Resources.listener(watch.name))
-                                    .toList());
+            Stream<Any> listeners = byName.stream().map(watch -> Resources.listener(watch.name));
+            respond(type, type == ResourceType.CLUSTER ? clusters(byName) : listeners.toList());
         }
         return known;
     }
@@ -474,12 +468,8 @@ final class XdsStream implements CallListener {
     private void respond(ResourceType type, List<Any> resources) {
         String number = Long.toString(++responses);
         xds.responded();
-        LOG.debug(
-                "xds: stream {}: response for {} with {} resources, nonce '{}'",
-                streamId,
-                type,
-                resources.size(),
-                number);
+        int count = resources.size();
+        LOG.debug("xds: stream {}: response for {} with {} resources, nonce '{}'", streamId, type, count, number);
         call.send(DiscoveryResponse.newBuilder()
                 .setVersionInfo(number)
                 .setNonce(number)

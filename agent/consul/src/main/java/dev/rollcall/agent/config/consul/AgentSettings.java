@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Warns of the settings of a Consul agent, which lie in the same directory as the definitions. */
 final class AgentSettings {
@@ -50,13 +51,9 @@ final class AgentSettings {
 
     /** Returns one warning for each advice. They show no values, which can be secrets. */
     static List<String> warnings(List<Field> settings) {
-        Map<String, List<Field>> byAdvice = new LinkedHashMap<>();
-        for (Field setting : settings) {
-            if (!(setting.key().equals("enablelocalscriptchecks") && setting.isSet())) {
-                byAdvice.computeIfAbsent(advice(setting), advice -> new ArrayList<>())
-                        .add(setting);
-            }
-        }
+        Map<String, List<Field>> byAdvice = settings.stream()
+                .filter(setting -> !(setting.key().equals("enablelocalscriptchecks") && setting.isSet()))
+                .collect(Collectors.groupingBy(AgentSettings::advice, LinkedHashMap::new, Collectors.toList()));
         List<String> warnings = new ArrayList<>();
         byAdvice.forEach((advice, fields) -> {
             Set<String> names = new LinkedHashSet<>();

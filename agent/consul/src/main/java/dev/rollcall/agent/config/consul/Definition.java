@@ -29,6 +29,7 @@ record Definition(String agent, List<String> warnings) {
     static final String REPEATED = " is repeated, and only its last value counts: remove the others";
 
     private static final String MESH = "there is no service mesh";
+    private static final JsonObject DEFAULT_WEIGHTS = JsonObject.of("passing", 1, "warning", 1);
 
     private enum Type {
         TEXT,
@@ -95,7 +96,7 @@ record Definition(String agent, List<String> warnings) {
     Service service(Field block) throws ConfigException {
         List<Field> others = new ArrayList<>();
         JsonObject body = read(block, SERVICE, others);
-        String id = firstText(body, "id", "name");
+        String id = new JsonBody(body).firstText("id", "name");
         for (Field field : others) {
             if (field.key().equals("kind") && !List.of("", "typical").contains(field.text())) {
                 warnings.add(field.place() + ": this service is not registered, because of its 'kind': " + MESH);
@@ -112,10 +113,7 @@ record Definition(String agent, List<String> warnings) {
                 case "check" -> lastChecks.addAll(field.blocks());
                 case "meta" -> textMap(field).forEach(part(body, "meta")::put);
                 case "locality" -> part(body, "locality").mergeIn(read(field, LOCALITY, List.of()));
-                case "weights" ->
-                    body.put(
-                            "weights",
-                            JsonObject.of("passing", 1, "warning", 1).mergeIn(read(field, WEIGHTS, List.of())));
+                case "weights" -> body.put("weights", DEFAULT_WEIGHTS.copy().mergeIn(read(field, WEIGHTS, List.of())));
                 case "taggedaddresses" -> {
                     for (Field address : field.fields()) {
                         part(body, "taggedaddresses").put(address.name(), read(address, ADDRESS, List.of()));
@@ -160,7 +158,7 @@ record Definition(String agent, List<String> warnings) {
         if (body == null) {
             return null;
         }
-        String id = firstText(body, "checkid", "id", "name");
+        String id = new JsonBody(body).firstText("checkid", "id", "name");
         if (id.isEmpty()) {
             throw block.wrong("this check needs an 'id' or a 'name'");
         }
@@ -264,14 +262,6 @@ record Definition(String agent, List<String> warnings) {
             body.put(name, new JsonObject());
         }
         return body.getJsonObject(name);
-    }
-
-    private static String firstText(JsonObject body, String... names) {
-        return List.of(names).stream()
-                .map(name -> body.getString(name, ""))
-                .filter(text -> !text.isEmpty())
-                .findFirst()
-                .orElse("");
     }
 
     static <T> T convert(Field block, Supplier<T> conversion) throws ConfigException {

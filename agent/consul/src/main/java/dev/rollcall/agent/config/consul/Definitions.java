@@ -122,10 +122,8 @@ final class Definitions {
         } else if (services.containsKey(check.serviceId())) {
             warnings.add(block.place() + ": this check is left out, like its service");
         } else if (check.serviceId().isEmpty()) {
-            changeNode(
-                    block,
-                    Stream.concat(node.checks().stream(), Stream.of(check.definition()))
-                            .toList());
+            Stream<CheckDefinition> ofNode = Stream.concat(node.checks().stream(), Stream.of(check.definition()));
+            changeNode(block, ofNode.toList());
         } else {
             throw block.wrong("no file of --config-dir defines a service with the id '" + check.serviceId()
                     + "': correct 'service_id'");

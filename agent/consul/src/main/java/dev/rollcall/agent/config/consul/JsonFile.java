@@ -18,11 +18,10 @@ import java.util.Map;
 
 /** Parses a JSON file into fields with their lines. As in Consul, null is the same as a missing field. */
 record JsonFile(Path file, JsonParser parser, List<String> warnings) {
-    private static final JsonFactory FACTORY = JsonFactory.builder()
-            .streamReadConstraints(StreamReadConstraints.builder()
-                    .maxNestingDepth(Field.MAX_DEPTH)
-                    .build())
-            .build();
+    private static final StreamReadConstraints LIMITS =
+            StreamReadConstraints.builder().maxNestingDepth(Field.MAX_DEPTH).build();
+    private static final JsonFactory FACTORY =
+            JsonFactory.builder().streamReadConstraints(LIMITS).build();
 
     static List<Field> parse(Path file, String text, List<String> warnings) throws ConfigException {
         try (JsonParser parser = FACTORY.createParser(text)) {

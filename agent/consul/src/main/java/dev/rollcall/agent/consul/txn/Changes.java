@@ -33,14 +33,10 @@ final class Changes {
     void apply(RequestOp op) {
         if (op.hasRequestPut()) {
             PutRequest put = op.getRequestPut();
+            KeyValue.Builder pair = KeyValue.newBuilder().setKey(put.getKey()).setValue(put.getValue());
             puts.put(
                     put.getKey(),
-                    KeyValue.newBuilder()
-                            .setKey(put.getKey())
-                            .setValue(put.getValue())
-                            .setLease(put.getLease())
-                            .setModRevision(PENDING)
-                            .build());
+                    pair.setLease(put.getLease()).setModRevision(PENDING).build());
         } else {
             DeleteRangeRequest deletion = op.getRequestDeleteRange();
             KeyRange range = new KeyRange(deletion.getKey(), deletion.getRangeEnd());
@@ -115,9 +111,7 @@ final class Changes {
                 ops.add(TxnParts.delete(new KeyRange(from, range.end())));
             }
         }
-        for (KeyValue put : puts.values()) {
-            ops.add(TxnParts.put(put.getKey(), put.getValue(), put.getLease()));
-        }
+        puts.forEach((key, put) -> ops.add(TxnParts.put(key, put.getValue(), put.getLease())));
         return ops;
     }
 }

@@ -27,6 +27,8 @@ import java.util.stream.Stream;
  */
 final class Commit {
     private static final int STORE_OPS = 128;
+    private static final Comparator<KeyRange> ORDER =
+            Comparator.comparing(KeyRange::start, Changes.ORDER).thenComparing(KeyRange::end, Changes.ORDER);
     /** With fewer nested transactions, each could be larger, but together they would hold less. */
     private static final int MIN_WIDTH = 32;
 
@@ -53,12 +55,8 @@ final class Commit {
 
     /** Requires that no key of a range is written. It may be deleted. */
     void unwritten(KeyRange range) {
-        unwritten
-                .computeIfAbsent(
-                        partOf(range.start()),
-                        part -> new TreeSet<>(Comparator.comparing(KeyRange::start, Changes.ORDER)
-                                .thenComparing(KeyRange::end, Changes.ORDER)))
-                .add(range);
+        Set<KeyRange> ranges = unwritten.computeIfAbsent(partOf(range.start()), part -> new TreeSet<>(ORDER));
+        ranges.add(range);
     }
 
     /** Returns the prefix of a part, which ends with the second slash. */
@@ -92,12 +90,11 @@ final class Commit {
                 return txn.build();
             }
         }
-        return reads.isEmpty()
-                ? TxnRequest.newBuilder()
-                        .addAllCompare(compares(STORE_OPS - present.size()))
-                        .addAllSuccess(writes)
-                        .build()
-                : build(List.of(), writes);
+        if (!reads.isEmpty()) {
+            return build(List.of(), writes);
+        }
+        TxnRequest.Builder txn = TxnRequest.newBuilder().addAllCompare(compares(STORE_OPS - present.size()));
+        return txn.addAllSuccess(writes).build();
     }
 
     /** Joins as few neighbouring ranges as possible, because a write between them makes the transaction start again. */

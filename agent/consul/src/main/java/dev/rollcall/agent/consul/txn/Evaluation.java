@@ -9,7 +9,6 @@ import dev.rollcall.agent.consul.Session;
 import dev.rollcall.agent.consul.StoreKeys;
 import dev.rollcall.agent.consul.txn.Outcome.Failure;
 import dev.rollcall.storage.api.KeyValue;
-import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import io.vertx.core.json.Json;
@@ -77,14 +76,11 @@ final class Evaluation {
                 yield write(op, state, new KeyWrite.IfUnchanged(op.index()), stale);
             }
             case LOCK -> op.session().isEmpty() ? "missing session" : lock(index, op, state, key);
-            case UNLOCK ->
-                op.session().isEmpty()
-                        ? "missing session"
-                        : write(
-                                op,
-                                state,
-                                new KeyWrite.Release(op.session()),
-                                "failed to unlock key " + key + ", lock isn't held, or is held by another session");
+            case UNLOCK -> {
+                String notHeld = "failed to unlock key " + key + ", lock isn't held, or is held by another session";
+                KeyWrite.Release release = new KeyWrite.Release(op.session());
+                yield op.session().isEmpty() ? "missing session" : write(op, state, release, notHeld);
+            }
             case DELETE -> delete(op.key(), state);
             case DELETE_CAS -> {
                 compare(op);
@@ -200,9 +196,8 @@ final class Evaluation {
         for (ByteString lock : List.copyOf(changes.within(locks).keySet())) {
             changes.apply(TxnParts.delete(StoreKeys.lockDelay(StoreKeys.strip(StoreKeys.LOCKS, lock))));
         }
-        Objects.requireNonNull(snapshot.treeDeletions.get(prefix))
-                .getSuccessList()
-                .forEach(changes::apply);
+        TxnRequest deletion = Objects.requireNonNull(snapshot.treeDeletions.get(prefix));
+        deletion.getSuccessList().forEach(changes::apply);
         return null;
     }
 
@@ -230,7 +225,7 @@ final class Evaluation {
         List<RequestOp> reads = written.stream()
                 .filter(key -> !compared.contains(key))
                 .map(key -> TxnParts.get(
-                        RangeRequest.newBuilder().setKey(StoreKeys.value(key)).setKeysOnly(true)))
+                        KeyRange.key(StoreKeys.value(key)).request().setKeysOnly(true)))
                 .toList();
         return commit.build(reads, changes.operations());
     }

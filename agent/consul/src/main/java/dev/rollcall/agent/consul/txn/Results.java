@@ -89,13 +89,10 @@ public final class Results {
         Changes changes = listed.changes();
         KeyRange range = KeyRange.prefix(StoreKeys.value(listed.prefix()));
         if (nextKey == null) {
-            changes.within(range)
-                    .keySet()
-                    .forEach(storeKey -> written.add(StoreKeys.strip(StoreKeys.VALUES, storeKey)));
+            changes.within(range).forEach((storeKey, put) -> written.add(StoreKeys.strip(StoreKeys.VALUES, storeKey)));
         }
-        RangeRequest request = RangeRequest.newBuilder()
+        RangeRequest request = range.request()
                 .setKey(nextKey == null ? range.start() : nextKey)
-                .setRangeEnd(range.end())
                 .setLimit(PAGE_KEYS)
                 .setRevision(revisions.before())
                 .setSerializable(stale)

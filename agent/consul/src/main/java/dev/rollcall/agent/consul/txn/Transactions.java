@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.agent.consul.KeyOperations;
-import dev.rollcall.agent.consul.Session;
 import dev.rollcall.agent.consul.Sessions;
 import dev.rollcall.agent.consul.StoreKeys;
 import dev.rollcall.agent.consul.txn.Operation.Verb;
@@ -101,10 +100,7 @@ public record Transactions(KeyOperations keys, Sessions sessions) {
     }
 
     private Future<?> readSession(String id, Snapshot snapshot) {
-        return sessions.find(id, false).map(found -> {
-            Session session = found.session();
-            return session == null ? null : snapshot.sessions.put(id, session);
-        });
+        return sessions.find(id, false).map(found -> snapshot.sessions.compute(id, (same, none) -> found.session()));
     }
 
     /** A tree is read after the commit, when a refusal would come too late. The store checks the branch that does not run. */

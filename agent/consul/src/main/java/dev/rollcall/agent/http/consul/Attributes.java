@@ -37,11 +37,9 @@ record Attributes(JsonObject json) {
 
     static Attributes of(ServiceAttributes attributes) {
         String text = attributes.consulExtension();
-        if (text.isEmpty()) {
-            return NONE;
-        }
+
         try {
-            return new Attributes(new JsonObject(text));
+            return text.isEmpty() ? NONE : new Attributes(new JsonObject(text));
         } catch (DecodeException malformed) {
             return NONE;
         }

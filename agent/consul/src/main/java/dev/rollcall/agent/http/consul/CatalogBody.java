@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,21 +55,15 @@ record CatalogBody(
                 name,
                 ServiceBody.address(body),
                 new NodeState(body.text("ID"), body.textMap("NodeMeta"), body.textMap("TaggedAddresses"), List.of()));
-        List<JsonBody> given = new ArrayList<>(body.objects("Checks"));
-        JsonBody single = new JsonBody(body.object("Check"));
-        if (single.isSet()) {
-            given.add(0, single);
-        }
+        List<JsonBody> given = body.checks();
         ServiceDefinition service = service(body.object("Service"), name, node.address());
         body.ignore("Locality");
         body.refuseUnread();
+        Stream<String> serviceIds =
+                given.stream().map(check -> check.text("ServiceID")).filter(id -> !id.isEmpty());
         String serviceId = service != null
                 ? service.registeredId()
-                : given.stream()
-                        .map(check -> check.text("ServiceID"))
-                        .filter(id -> !id.isEmpty())
-                        .findFirst()
-                        .orElse("");
+                : serviceIds.findFirst().orElse("");
         List<CheckDefinition> checks = new ArrayList<>(service == null ? List.of() : service.checks());
         List<NodeState.Check> nodeChecks = new ArrayList<>();
         String address = service == null ? "" : Objects.requireNonNullElse(service.address(), node.address());
@@ -115,13 +110,10 @@ record CatalogBody(
         if (!isNative) {
             return service;
         }
-        String extension = Attributes.of(service.attributes())
-                .json()
-                .copy()
-                .put(Attributes.CONNECT_NATIVE, true)
-                .encode();
+        JsonObject given = Attributes.of(service.attributes()).json();
+        String extension = given.copy().put(Attributes.CONNECT_NATIVE, true).encode();
         return service.toBuilder()
-                .attributes(given -> given.withConsulExtension(extension))
+                .attributes(all -> all.withConsulExtension(extension))
                 .build();
     }
 
@@ -131,17 +123,13 @@ record CatalogBody(
             throw new InvalidServiceException(
                     "the checks of one request have to belong to one service: send a request for each");
         }
-        String id = body.text("CheckID").isEmpty() ? body.text("Name") : body.text("CheckID");
+        String id = body.firstText("CheckID", "Name");
         if (id.isEmpty()) {
             throw new InvalidServiceException("Missing CheckID or Name of a check");
         }
-        JsonObject fields = new JsonObject();
-        body.object("Definition").forEach(field -> {
-            // Consul's Go client sends each duration under two names.
-            if (!field.getKey().endsWith("Duration")) {
-                fields.put(field.getKey(), field.getValue());
-            }
-        });
+        JsonObject fields = body.object("Definition").copy();
+        // Consul's Go client sends each duration under two names.
+        fields.fieldNames().removeIf(name -> name.endsWith("Duration"));
         completeTargets(fields, address);
         boolean probed = new JsonBody(fields).isSet();
         String notes = !probed && !body.text("Output").isEmpty() ? body.text("Output") : body.text("Notes");
@@ -151,11 +139,10 @@ record CatalogBody(
         body.ignore("Node", "Notes", "Output", "ServiceName", "ServiceTags", "Type", "Interval", "Timeout");
         body.ignore("CreateIndex", "ModifyIndex");
         body.refuseUnread();
+        CheckDefinition check = CheckBody.parse(new JsonBody(probed ? fields : fields.put("TTL", "1h")), id, id);
         return probed
-                ? CheckBody.parse(new JsonBody(fields), id, id)
-                : CheckBody.parse(new JsonBody(fields.put("TTL", "1h")), id, id).toBuilder()
-                        .action(ExternalService.FIXED_STATUS)
-                        .build();
+                ? check
+                : check.toBuilder().action(ExternalService.FIXED_STATUS).build();
     }
 
     /** Adds the address to the targets without a host, in a check or a list of checks. */
@@ -200,9 +187,8 @@ record CatalogBody(
         if (sameAddress && earlier.attributes().addressInherited()) {
             changed.address(null);
         }
-        if (wasRead
-                && given.port() == earlier.port()
-                && given.attributes().ports().isEmpty()) {
+        boolean samePort = wasRead && given.port() == earlier.port();
+        if (samePort && given.attributes().ports().isEmpty()) {
             changed.attributes(sent -> sent.withPorts(earlier.attributes().ports()));
         }
         StatusWeights shown = StatusWeights.of(earlier.weight());

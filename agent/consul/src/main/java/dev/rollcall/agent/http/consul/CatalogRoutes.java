@@ -22,6 +22,7 @@ import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.ext.web.RoutingContext;
@@ -34,6 +35,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -96,30 +98,23 @@ record CatalogRoutes(
                 () -> catalog.all(ApiRequest.of(context)),
                 all -> all.paged() ? all.index() : serviceTags.of(all).index(),
                 catalog::subscribe);
-        TableQueries.read(
-                context,
-                hasServers,
-                withServers -> queries.await(context, topic, all -> {
-                    if (all.paged()) {
-                        TableQueries.read(context, views.read(context), view -> sendMatching(context, view));
-                    } else {
-                        queries.sendShared(
-                                context,
-                                serviceTags.of(all),
-                                () -> tagsFormat(context)
-                                        .parts(tags(all, withServers).iterator()));
-                    }
-                }));
+        Consumer<Boolean> respond = servers -> queries.await(context, topic, all -> {
+            if (all.paged()) {
+                TableQueries.read(context, views.read(context), view -> sendMatching(context, view));
+            } else {
+                Supplier<Iterator<Buffer>> parts =
+                        () -> tagsFormat(context).parts(tags(all, servers).iterator());
+                queries.sendShared(context, serviceTags.of(all), parts);
+            }
+        });
+        TableQueries.read(context, hasServers, respond);
     }
 
     private static Stream<Map.Entry<String, SortedSet<String>>> tags(Selection all, boolean withServers) {
         boolean missing = withServers
                 && all.services().stream().noneMatch(view -> view.name().equals(Nodes.SERVICE));
-        return Stream.concat(
-                        missing
-                                ? Stream.of(Map.<String, SortedSet<String>>of(Nodes.SERVICE, new TreeSet<>()))
-                                : Stream.empty(),
-                        all.services().stream().map(view -> ServiceTags.of(view.instances())))
+        Map<String, SortedSet<String>> servers = missing ? Map.of(Nodes.SERVICE, new TreeSet<>()) : Map.of();
+        return Stream.concat(Stream.of(servers), all.services().stream().map(view -> ServiceTags.of(view.instances())))
                 .flatMap(names -> names.entrySet().stream());
     }
 
@@ -130,12 +125,8 @@ record CatalogRoutes(
                         .map(entries -> tags(entries.stream()).toList());
         Function<List<ServiceView>, CatalogView> pages = view.pages();
         if (pages == null) {
-            queries.select(
-                    context,
-                    CATALOG,
-                    view.entries().filter(nodeMeta),
-                    entries -> queries.send(
-                            context, tagsFormat(context).parts(tags(entries).iterator())));
+            Stream<ServiceEntry> all = view.entries().filter(nodeMeta);
+            queries.select(context, CATALOG, all, found -> queries.send(context, tagsFormat(context), tags(found)));
         } else {
             queries.send(context, new PagedList<>(tagsFormat(context), pages.andThen(matching), this::joined));
         }
@@ -143,12 +134,9 @@ record CatalogRoutes(
 
     /** Returns the tags of the services of these instances, in the order of the services. */
     private static Stream<Map.Entry<String, SortedSet<String>>> tags(Stream<ServiceEntry> entries) {
-        return entries
-                .map(ServiceEntry::instance)
-                .collect(Collectors.groupingBy(Instance::service, LinkedHashMap::new, Collectors.toList()))
-                .values()
-                .stream()
-                .flatMap(instances -> ServiceTags.of(instances).entrySet().stream());
+        Map<String, List<Instance>> byService = entries.map(ServiceEntry::instance)
+                .collect(Collectors.groupingBy(Instance::service, LinkedHashMap::new, Collectors.toList()));
+        return byService.values().stream().flatMap(instances -> ServiceTags.of(instances).entrySet().stream());
     }
 
     private Map.@Nullable Entry<String, SortedSet<String>> joined(
@@ -188,17 +176,15 @@ record CatalogRoutes(
     /** Instances of one service with their health checks. */
     void health(RoutingContext context) {
         boolean onlyPassing = Parameters.flag(context, "passing");
+        Predicate<ServiceEntry> passing =
+                entry -> Check.worst(entry.allChecks()).equals(Check.PASSING);
         Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
-        boolean namesAgent = context.request()
-                .getParam("filter", "")
-                .toLowerCase(Locale.ROOT)
-                .contains("serf");
+        String filter = context.request().getParam("filter", "");
+        boolean namesAgent = filter.toLowerCase(Locale.ROOT).contains("serf");
         list(
                 context,
                 namesAgent ? HEALTH_OF_AGENT : HEALTH,
-                entries -> entries.filter(selected)
-                        .filter(entry ->
-                                !onlyPassing || Check.worst(entry.allChecks()).equals(Check.PASSING)),
+                entries -> entries.filter(onlyPassing ? selected.and(passing) : selected),
                 (view, found) -> SplitEntries.of(view, found).filter(entry -> !onlyPassing || !entry.withheld()));
     }
 
@@ -232,13 +218,10 @@ record CatalogRoutes(
                 Supplier<Stream<T>> entries =
                         () -> content.apply(nearFirst(context, view).map(entry -> entry.with(read)));
                 if (TableQueries.hasFilter(context)) {
-                    TableQueries.read(
-                            context,
-                            queries.matching(context, elements, entries.get())
-                                    .map(some -> split.apply(view, some::stream)),
-                            shown -> queries.send(
-                                    context,
-                                    TableQueries.format(context, elements).parts(shown.iterator())));
+                    TableQueries.read(context, queries.matching(context, elements, entries.get()), some -> {
+                        Stream<T> shown = split.apply(view, some::stream);
+                        queries.send(context, TableQueries.format(context, elements), shown);
+                    });
                 } else {
                     queries.list(context, read.isEmpty() ? view : read, elements, () -> split.apply(view, entries));
                 }

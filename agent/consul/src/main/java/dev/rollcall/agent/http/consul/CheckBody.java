@@ -9,6 +9,7 @@ import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.StatusCodes;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,8 +50,9 @@ public final class CheckBody {
         }
         body.refuseScopes();
         CheckAction action = action(body);
+        String id = body.firstText("CheckID", "ID");
         CheckDefinition.Builder check = CheckDefinition.of(action)
-                .id(id(body, defaultId))
+                .id(id.isEmpty() ? defaultId : id)
                 .name(body.text("Name").isEmpty() ? defaultName : body.text("Name"))
                 .notes(body.text("Notes"))
                 .initialStatus(initialStatus(body.text("Status")))
@@ -63,16 +65,13 @@ public final class CheckBody {
                         "Invalid check: Interval must be > 0 for Script, HTTP, TCP or gRPC checks");
             }
             Duration timeout = body.duration("Timeout");
-            if (timeout.isZero()) {
-                timeout = action.type() == CheckAction.Type.COMMAND ? SCRIPT_TIMEOUT : TIMEOUT;
-            }
-            check.interval(interval).timeout(timeout);
+            Duration defaultTimeout = action.type() == CheckAction.Type.COMMAND ? SCRIPT_TIMEOUT : TIMEOUT;
+            check.interval(interval).timeout(timeout.isZero() ? defaultTimeout : timeout);
         }
         Duration deregisterAfter = body.duration("DeregisterCriticalServiceAfter");
         if (!deregisterAfter.isZero()) {
             // Consul raises shorter times as well.
-            boolean tooShort = deregisterAfter.compareTo(CheckDefinition.MIN_DEREGISTER_AFTER) < 0;
-            check.deregisterAfter(tooShort ? CheckDefinition.MIN_DEREGISTER_AFTER : deregisterAfter);
+            check.deregisterAfter(Collections.max(List.of(deregisterAfter, CheckDefinition.MIN_DEREGISTER_AFTER)));
         }
         // Options of other types of checks, which Consul ignores as well.
         body.ignore("Interval", "Timeout", "Shell", "Method", "Header", "Body", "DisableRedirects");
@@ -85,11 +84,6 @@ public final class CheckBody {
                 withoutWarning);
         body.refuseUnread();
         return complete;
-    }
-
-    private static String id(JsonBody body, String defaultId) {
-        String id = body.text("CheckID").isEmpty() ? body.text("ID") : body.text("CheckID");
-        return id.isEmpty() ? defaultId : id;
     }
 
     private static Status initialStatus(String text) {
@@ -113,14 +107,11 @@ public final class CheckBody {
         if (!body.text("HTTP").isEmpty()) {
             String url = body.text("HTTP").replace(" ", "%20");
             String method = body.text("Method").isEmpty() ? "GET" : body.text("Method");
-            return new CheckAction.Http(
-                    url,
-                    method,
-                    headers(body),
-                    body.text("Body"),
-                    StatusCodes.SUCCESS,
-                    !body.flag("DisableRedirects"),
-                    tls(body, url.regionMatches(true, 0, "https://", 0, 8)));
+            Map<String, List<String>> headers = headers(body);
+            String content = body.text("Body");
+            boolean redirects = !body.flag("DisableRedirects");
+            CheckTls tls = tls(body, url.regionMatches(true, 0, "https://", 0, 8));
+            return new CheckAction.Http(url, method, headers, content, StatusCodes.SUCCESS, redirects, tls);
         }
         if (!body.text("TCP").isEmpty()) {
             return CheckAction.tcp(PortNames.resolve(body.text("TCP")), tls(body, body.flag("TCPUseTLS")));
@@ -155,9 +146,7 @@ public final class CheckBody {
     private static Map<String, List<String>> headers(JsonBody body) {
         JsonBody headers = new JsonBody(body.object("Header"));
         Map<String, List<String>> values = new LinkedHashMap<>();
-        for (String name : body.object("Header").fieldNames()) {
-            values.put(name, headers.texts(name));
-        }
+        headers.source().fieldNames().forEach(name -> values.put(name, headers.texts(name)));
         return values;
     }
 }

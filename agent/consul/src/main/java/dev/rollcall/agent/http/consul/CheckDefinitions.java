@@ -49,20 +49,16 @@ final class CheckDefinitions {
 
     /** A client agent passes queries over all services on with its own credentials, so these do not tell who asks. */
     void read(RoutingContext context, CatalogView all, Consumer<Map<String, String>> respond) {
-        read(
-                context,
-                gate.isAuthenticationEnabled() ? List.of() : all.services().services(),
-                respond);
+        List<ServiceView> views = all.services().services();
+        read(context, gate.isAuthenticationEnabled() ? List.of() : views, respond);
     }
 
     /** Passes on the definitions by {@link #key}. It leaves out what the caller may not see, and what cannot be read. */
     void read(RoutingContext context, List<ServiceView> views, Consumer<Map<String, String>> respond) {
         Set<String> services = new HashSet<>();
         for (ServiceView view : views) {
-            for (Instance instance : view.instances()) {
-                if (isProbed(instance)) {
-                    services.add(view.name());
-                }
+            if (view.instances().stream().anyMatch(CheckDefinitions::isProbed)) {
+                services.add(view.name());
             }
         }
         if (services.isEmpty() || table.isOutdated() || !reads.tryAcquire()) {

@@ -70,26 +70,25 @@ final class ClusterRoutes {
     void members(RoutingContext context) {
         boolean onlyServers =
                 Boolean.TRUE.equals(Booleans.parse(context.request().getParam("wan", "")));
-        members(
-                context,
-                members -> TableQueries.read(context, catalog.allNodes(context), nodes -> {
-                    Map<String, Node> agents = new LinkedHashMap<>();
-                    nodes.stream()
-                            .filter(node -> node.agent() != Nodes.Agent.NONE)
-                            .forEach(node -> agents.put(node.name(), node));
-                    agents.putIfAbsent(agent.name(), agent.node());
-                    Map<String, JsonObject> all = new LinkedHashMap<>();
-                    for (JsonObject member : members) {
-                        String name = member.getString("name");
-                        Node unlisted = new Node(
-                                name, peerHost(member), agent.datacenter(), 1, NodeState.NONE, Nodes.Agent.ALIVE);
-                        all.putIfAbsent(name, member(agents.getOrDefault(name, unlisted), true));
-                    }
-                    if (!onlyServers) {
-                        agents.forEach((name, node) -> all.putIfAbsent(name, member(node, false)));
-                    }
-                    catalog.send(context, MEMBERS, all.values().stream());
-                }));
+        Consumer<List<JsonObject>> respond = members -> TableQueries.read(context, catalog.allNodes(context), nodes -> {
+            Map<String, Node> agents = new LinkedHashMap<>();
+            nodes.stream()
+                    .filter(node -> node.agent() != Nodes.Agent.NONE)
+                    .forEach(node -> agents.put(node.name(), node));
+            agents.putIfAbsent(agent.name(), agent.node());
+            Map<String, JsonObject> all = new LinkedHashMap<>();
+            for (JsonObject member : members) {
+                String name = member.getString("name");
+                Node unlisted =
+                        new Node(name, peerHost(member), agent.datacenter(), 1, NodeState.NONE, Nodes.Agent.ALIVE);
+                all.putIfAbsent(name, member(agents.getOrDefault(name, unlisted), true));
+            }
+            if (!onlyServers) {
+                agents.forEach((name, node) -> all.putIfAbsent(name, member(node, false)));
+            }
+            catalog.send(context, MEMBERS, all.values().stream());
+        });
+        members(context, respond);
     }
 
     /** There is nothing to join, so this succeeds only for an agent that belongs to the cluster. */
@@ -97,9 +96,8 @@ final class ClusterRoutes {
         String target = context.pathParam("address");
         String host = target.replaceFirst(":[0-9]+$", "").replaceAll("^\\[|]$", "");
         TableQueries.read(context, catalog.allNodes(context), nodes -> {
-            if (nodes.stream()
-                    .noneMatch(node -> node.agent() == Nodes.Agent.ALIVE
-                            && (node.address().equals(host) || node.address().equals(target) || node.isNamed(host)))) {
+            Stream<Node> agents = nodes.stream().filter(node -> node.agent() == Nodes.Agent.ALIVE);
+            if (agents.noneMatch(node -> List.of(host, target).contains(node.address()) || node.isNamed(host))) {
                 throw new RejectedException(
                         400, "that host is no agent of this cluster: an agent joins with its flag --join");
             }
@@ -118,20 +116,19 @@ final class ClusterRoutes {
                 .put("Server", server)
                 .put("Revision", "rollcall-" + Version.ROLLCALL)
                 .put("Version", Version.CONSUL);
-        ConsulResponse.json(
-                context,
-                new JsonObject()
-                        .put("Config", config)
-                        .put("DebugConfig", debugConfig(node, server))
-                        .putNull("Coord")
-                        .put("Member", member(node, server))
-                        .put("Stats", new JsonObject())
-                        .put("Meta", node.meta()));
+        JsonObject self = JsonObject.of("Config", config)
+                .put("DebugConfig", debugConfig(node, server))
+                .putNull("Coord")
+                .put("Member", member(node, server))
+                .put("Stats", new JsonObject())
+                .put("Meta", node.meta());
+        ConsulResponse.json(context, self);
     }
 
     /** The settings that Nomad reads. Port -1 means that there is no such listener. */
     private JsonObject debugConfig(Node node, boolean server) {
         List<HostPort> dns = agent.dnsAddresses();
+        Stream<String> dnsUrls = dns.stream().flatMap(at -> Stream.of("tcp://" + at, "udp://" + at));
         return new JsonObject()
                 .put("Datacenter", agent.datacenter())
                 .put("NodeName", node.name())
@@ -143,11 +140,7 @@ final class ClusterRoutes {
                 .put("GRPCTLSPort", -1)
                 .put("DNSDomain", agent.dnsDomain() + ".")
                 .put("DNSPort", dns.isEmpty() ? -1 : dns.get(0).port())
-                .put(
-                        "DNSAddrs",
-                        new JsonArray(dns.stream()
-                                .flatMap(at -> Stream.of("tcp://" + at, "udp://" + at))
-                                .toList()));
+                .put("DNSAddrs", new JsonArray(dnsUrls.toList()));
     }
 
     private JsonObject member(Node node, boolean server) {
@@ -184,13 +177,11 @@ final class ClusterRoutes {
     }
 
     private synchronized Future<JsonArray> members() {
-        Future<JsonArray> current = cached;
-        if (current == null || System.nanoTime() - cachedAtNanos > CACHE_NANOS) {
-            current = agent.members().get();
-            cached = current;
+        if (cached == null || System.nanoTime() - cachedAtNanos > CACHE_NANOS) {
+            cached = agent.members().get();
             cachedAtNanos = System.nanoTime();
         }
-        return current;
+        return cached;
     }
 
     private static String peerHost(JsonObject member) {

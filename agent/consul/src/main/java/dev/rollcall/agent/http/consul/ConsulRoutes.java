@@ -77,7 +77,7 @@ public final class ConsulRoutes {
 
     private final BodyReader bodies =
             new BodyReader(new BodyMemory(HeapShares.ofThisProcess().consulRequestBytes()), MAX_BODY_BYTES);
-    private final ListResponses lists;
+    private final ListResponses lists = new ListResponses(MAX_LISTS);
     private final Gate gate;
     private final String hostName;
     private final CatalogRoutes catalog;
@@ -99,7 +99,6 @@ public final class ConsulRoutes {
         this.gate = gate;
         this.external = new ExternalRoutes(external, registrar, registry.table(), nodeList, agent.datacenter());
         this.hostName = agent.hostName();
-        this.lists = new ListResponses(MAX_LISTS);
         TableQueries queries = new TableQueries(registry.table(), catalog, agent.datacenter(), lists, blockingQueries);
         CatalogViews views = new CatalogViews(catalog, nodeList, agent);
         CheckDefinitions definitions = new CheckDefinitions(external.services(), registry.table(), gate);
@@ -151,7 +150,8 @@ public final class ConsulRoutes {
         mountWrites(router);
         get(router, "/v1/agent/service/:id", services::service);
         for (String path : UNSUPPORTED) {
-            router.route("/v1/" + path + "/*").handler(context -> refuse(context, path));
+            String text = "/v1/" + path + " of Consul is not supported by Rollcall; docs/consul.md lists what is\n";
+            router.route("/v1/" + path + "/*").handler(context -> ConsulResponse.error(context, 404, text));
         }
     }
 
@@ -220,18 +220,9 @@ public final class ConsulRoutes {
             if (given.length() < parameter) {
                 throw new RejectedException(404, "unknown path " + given);
             }
-            context.pathParams()
-                    .put(
-                            path.substring(parameter + 1),
-                            URLDecoder.decode(given.substring(parameter).replace("+", "%2B"), StandardCharsets.UTF_8));
+            String escaped = given.substring(parameter).replace("+", "%2B");
+            context.pathParams().put(path.substring(parameter + 1), URLDecoder.decode(escaped, StandardCharsets.UTF_8));
         }
         CommonParameters.check(context, gate.tolerated());
-    }
-
-    private static void refuse(RoutingContext context, String path) {
-        ConsulResponse.error(
-                context,
-                404,
-                "/v1/" + path + " of Consul is not supported by Rollcall; docs/consul.md lists what is\n");
     }
 }

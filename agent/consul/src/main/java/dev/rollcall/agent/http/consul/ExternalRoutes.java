@@ -124,6 +124,6 @@ record ExternalRoutes(
     }
 
     private static void respond(RoutingContext context, Future<?> change) {
-        change.onComplete(done -> ConsulResponse.json(context, true), context::fail);
+        ConsulResponse.result(context, change.map(true));
     }
 }

@@ -26,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -42,19 +43,14 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
 
     void nodes(RoutingContext context) {
         Predicate<Node> selected = Node.withMeta(context);
+        Function<Collection<Node>, Stream<Node>> shown = all -> all.stream().filter(selected);
         TableQueries.checkFilter(context, NODES);
         queries.await(context, views.topic(context), view -> {
             if (view.services().paged()) {
-                TableQueries.read(
-                        context,
-                        nodes(context, view),
-                        nodes -> send(context, NODES, nodes.stream().filter(selected)));
+                TableQueries.read(context, nodes(context, view), nodes -> send(context, NODES, shown.apply(nodes)));
             } else {
                 queries.list(
-                        context,
-                        view,
-                        NODES,
-                        () -> view.nodes().values().stream().filter(selected));
+                        context, view, NODES, () -> shown.apply(view.nodes().values()));
             }
         });
     }
@@ -112,11 +108,7 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
             String head = "{\"Node\":" + node.json().encode() + ",\"Services\":" + open;
             ListResponses.Format<ServiceEntry> format = new ListResponses.Format<>(
                     head, entry -> space + key.apply(entry) + entry.serviceJson(), close + "}");
-            queries.select(
-                    context,
-                    SERVICES,
-                    view.entries(isOn(node.name())),
-                    entries -> queries.send(context, format.parts(entries.iterator())));
+            queries.sendMatching(context, SERVICES, format, view.entries(isOn(node.name())));
         });
     }
 
@@ -138,8 +130,7 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
     }
 
     <T> void send(RoutingContext context, Elements<T> elements, Stream<T> all) {
-        ListResponses.Format<T> format = TableQueries.format(context, elements);
-        queries.select(context, elements, all, found -> queries.send(context, format.parts(found.iterator())));
+        queries.sendMatching(context, elements, TableQueries.format(context, elements), all);
     }
 
     /** Responds with a JSON array about all services, from pages of the store if this agent does not hold them. */
@@ -194,17 +185,14 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
         }
         List<ServiceView> found = new ArrayList<>();
         AtomicLong bytes = new AtomicLong();
+        Consumer<Instance> keep = instance -> {
+            catalog.scans().requireRoom(bytes.addAndGet(instance.heapBytes()));
+            found.add(ServiceView.of(instance.service(), view.services().index(), List.of(instance)));
+        };
+        Consumer<ServiceView> search =
+                service -> service.instances().stream().filter(wanted).forEach(keep);
         return catalog.scans()
-                .forEach(
-                        ApiRequest.of(context),
-                        page -> page.stream()
-                                .flatMap(service -> service.instances().stream())
-                                .filter(wanted)
-                                .forEach(instance -> {
-                                    catalog.scans().requireRoom(bytes.addAndGet(instance.heapBytes()));
-                                    found.add(ServiceView.of(
-                                            instance.service(), view.services().index(), List.of(instance)));
-                                }))
+                .forEach(ApiRequest.of(context), page -> page.forEach(search))
                 .map(read -> view.with(found));
     }
 

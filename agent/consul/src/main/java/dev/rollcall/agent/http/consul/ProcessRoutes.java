@@ -7,6 +7,7 @@ import io.vertx.ext.web.RoutingContext;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
@@ -28,14 +29,9 @@ final class ProcessRoutes {
         JsonArray gauges = JsonArray.of(
                 gauge(prefix + "alloc_bytes", runtime.totalMemory() - runtime.freeMemory()),
                 gauge(prefix + "sys_bytes", runtime.totalMemory()));
-        ConsulResponse.json(
-                context,
-                new JsonObject()
-                        .put("Timestamp", GO_TIME.format(Instant.now()))
-                        .put("Gauges", gauges)
-                        .put("Points", new JsonArray())
-                        .put("Counters", new JsonArray())
-                        .put("Samples", new JsonArray()));
+        JsonObject metrics = JsonObject.of("Timestamp", GO_TIME.format(Instant.now()), "Gauges", gauges);
+        List.of("Points", "Counters", "Samples").forEach(kind -> metrics.put(kind, new JsonArray()));
+        ConsulResponse.json(context, metrics);
     }
 
     private static JsonObject gauge(String name, long value) {
@@ -47,11 +43,7 @@ final class ProcessRoutes {
                 .put("hostname", hostName)
                 .put("os", System.getProperty("os.name").toLowerCase(Locale.ROOT))
                 .put("kernelArch", System.getProperty("os.arch"));
-        ConsulResponse.json(
-                context,
-                new JsonObject()
-                        .put("Host", host)
-                        .put("CollectionTime", TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis()))
-                        .putNull("Errors"));
+        long nowNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
+        ConsulResponse.json(context, JsonObject.of("Host", host, "CollectionTime", nowNanos, "Errors", null));
     }
 }

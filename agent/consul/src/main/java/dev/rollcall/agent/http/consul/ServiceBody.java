@@ -43,7 +43,7 @@ public final class ServiceBody {
      * @throws InvalidServiceException if the definition is invalid or needs a part of Consul that is not supported
      */
     public static ServiceDefinition parse(JsonBody body, String agent) {
-        String name = body.text("Name").isEmpty() ? body.text("Service") : body.text("Name");
+        String name = body.firstText("Name", "Service");
         if (name.isEmpty()) {
             throw new InvalidServiceException("Missing service name");
         }
@@ -78,11 +78,7 @@ public final class ServiceBody {
         if (body.number("RollcallWeight") != 0) {
             service.weight(body.number("RollcallWeight"));
         }
-        List<JsonBody> checks = new ArrayList<>(body.objects("Checks"));
-        JsonBody check = body.part(body.object("Check"));
-        if (check.isSet()) {
-            checks.add(0, check);
-        }
+        List<JsonBody> checks = body.checks();
         List<CheckDefinition> parsed = new ArrayList<>();
         for (int number = 1; number <= checks.size(); number++) {
             String defaultId = checkId(id, number, checks.size());
@@ -99,7 +95,7 @@ public final class ServiceBody {
         // There are no ACLs. The others are fields of a service that the client has read.
         body.ignore("Token", "Service", "Datacenter", "ContentHash", "CreateIndex", "ModifyIndex");
         body.refuseUnread();
-        JsonObject renumbered = check.isSet() ? renumbered(id, parsed) : new JsonObject();
+        JsonObject renumbered = body.part(body.object("Check")).isSet() ? renumbered(id, parsed) : new JsonObject();
         if (!renumbered.isEmpty()) {
             attributes.put(Attributes.RENUMBERED, renumbered);
         }
@@ -183,10 +179,9 @@ public final class ServiceBody {
         if (Math.min(passing, warning) < 0 || Math.max(passing, warning) > MAX_WEIGHT) {
             weights.refuseFault("Invalid Weights: use 1 to " + MAX_WEIGHT + ", for Warning also 0");
         }
-        return weights.isSet()
-                ? new StatusWeights(
-                        Math.max(1, Math.min(passing, MAX_WEIGHT)), Math.max(0, Math.min(warning, MAX_WEIGHT)))
-                : null;
+        int usablePassing = Math.max(1, Math.min(passing, MAX_WEIGHT));
+        int usableWarning = Math.max(0, Math.min(warning, MAX_WEIGHT));
+        return weights.isSet() ? new StatusWeights(usablePassing, usableWarning) : null;
     }
 
     /** Returns the attributes that the registry does not have. */
@@ -226,9 +221,7 @@ public final class ServiceBody {
                         "Request decode failed: TaggedAddresses." + tag + " has to be an object with Address and Port");
             }
             JsonBody address = body.part(object);
-            addresses.put(
-                    tag,
-                    new JsonObject().put("Address", address.text("Address")).put("Port", address.number("Port")));
+            addresses.put(tag, JsonObject.of("Address", address.text("Address"), "Port", address.number("Port")));
             address.refuseUnread();
         }
         return addresses;

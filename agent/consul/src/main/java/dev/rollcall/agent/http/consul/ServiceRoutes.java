@@ -19,7 +19,6 @@ import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.Lookup;
-import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.json.Json;
@@ -35,6 +34,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Routes below {@code /v1/agent} that read the services of this agent and their health. */
@@ -66,6 +66,10 @@ record ServiceRoutes(
             return new Local(entry, checks, service.ownAddress() || ofOwnApi);
         }
 
+        String id() {
+            return entry.id();
+        }
+
         /** Includes those of the node. */
         List<Check> allChecks() {
             return Stream.concat(checks.stream(), storedChecks(entry.node())).toList();
@@ -84,24 +88,19 @@ record ServiceRoutes(
     }
 
     void services(RoutingContext context) {
-        local(
-                context,
-                all -> sendById(
-                        context, SERVICES, all.stream(), one -> one.entry().id(), this::agentService));
+        local(context, all -> sendById(context, SERVICES, all.stream(), Local::id, this::agentService));
     }
 
     void checks(RoutingContext context) {
         Future<List<CheckView>> ofNode = gate.owned(ApiRequest.of(context), List.of(Nodes.SERVICE))
                 .compose(owned ->
                         owned.test(Nodes.SERVICE) ? services.node().checks() : Future.succeededFuture(List.of()));
-        TableQueries.read(
-                context,
-                ofNode,
-                views -> local(context, all -> {
-                    Stream<Check> own = storedChecks(agent.node()).map(check -> check.with(views));
-                    Stream<Check> ofServices = all.stream().flatMap(service -> service.checks().stream());
-                    sendById(context, NodeRoutes.CHECKS, Stream.concat(own, ofServices), Check::id, Check::json);
-                }));
+        Consumer<List<CheckView>> respond = views -> local(context, all -> {
+            Stream<Check> own = storedChecks(agent.node()).map(check -> check.with(views));
+            Stream<Check> ofServices = all.stream().flatMap(service -> service.checks().stream());
+            sendById(context, NodeRoutes.CHECKS, Stream.concat(own, ofServices), Check::id, Check::json);
+        });
+        TableQueries.read(context, ofNode, respond);
     }
 
     /** Sends an object with sorted keys, as Go does. An id that is taken gets the name of its service as a prefix. */
@@ -124,7 +123,7 @@ record ServiceRoutes(
                             shown.getString("Service", shown.getString("ServiceName")) + "/" + id.apply(one), one);
                 }
             });
-            queries.send(context, format.parts(byId.entrySet().iterator()));
+            queries.send(context, format, byId.entrySet().stream());
         });
     }
 
@@ -139,26 +138,18 @@ record ServiceRoutes(
             }
             Instance instance = service.entry().instance();
             Supplier<Future<Boolean>> unchanged = () -> services.find(instance.service(), instance.id())
-                    .map(found -> found.filter(now ->
-                                    hash(Local.of(now, agent.datacenter())).equals(known))
-                            .isPresent());
-            waiting.await(
-                    context,
-                    timeoutMs,
-                    wake -> lookup.observe(
-                            instance.service(),
-                            (view, reset) ->
-                                    unchanged.get().expecting(same -> same).onFailure(changed -> wake.run()))::close,
-                    changed -> withService(context, current -> send(context, current)));
+                    .map(found -> found.isPresent() && known.equals(hash(Local.of(found.get(), agent.datacenter()))));
+            UnaryOperator<Runnable> subscribe = wake -> lookup.observe(
+                    instance.service(),
+                    (view, reset) -> unchanged.get().expecting(same -> same).onFailure(changed -> wake.run()))::close;
+            waiting.await(context, timeoutMs, subscribe, changed -> withService(context, now -> send(context, now)));
         });
     }
 
     private void withService(RoutingContext context, Consumer<Local> respond) {
         String id = context.pathParam("id");
-        local(
-                context,
-                all -> respond.accept(
-                        find(all, id).orElseThrow(() -> new RejectedException(404, "unknown service ID: " + id))));
+        Supplier<RejectedException> unknown = () -> new RejectedException(404, "unknown service ID: " + id);
+        local(context, all -> respond.accept(find(all, id).orElseThrow(unknown)));
     }
 
     private void send(RoutingContext context, Local service) {
@@ -185,13 +176,9 @@ record ServiceRoutes(
     }
 
     private static Optional<Local> find(List<Local> all, String id) {
-        return all.stream()
-                .filter(service -> service.entry().id().equals(id))
-                .findFirst()
-                .or(() -> all.stream()
-                        .filter(one ->
-                                id.equals(one.entry().name() + "/" + one.entry().id()))
-                        .findFirst());
+        Stream<Local> withPrefix =
+                all.stream().filter(one -> id.equals(one.entry().name() + "/" + one.id()));
+        return all.stream().filter(one -> one.id().equals(id)).findFirst().or(withPrefix::findFirst);
     }
 
     /** The worst status of all instances of a service on this agent. */
@@ -212,10 +199,8 @@ record ServiceRoutes(
     private JsonObject health(Local service) {
         JsonArray checks = new JsonArray();
         service.allChecks().forEach(check -> checks.add(check.json()));
-        return new JsonObject()
-                .put("AggregatedStatus", Local.status(List.of(service)))
-                .put("Service", agentService(service))
-                .put("Checks", checks);
+        String status = Local.status(List.of(service));
+        return JsonObject.of("AggregatedStatus", status, "Service", agentService(service), "Checks", checks);
     }
 
     private void sendHealth(RoutingContext context, String begin, List<Local> found, String end) {
@@ -228,7 +213,7 @@ record ServiceRoutes(
         } else {
             ListResponses.Format<Local> format =
                     new ListResponses.Format<>(begin, end, one -> ConsulResponse.pieces(context, "", health(one)));
-            queries.send(context, format.parts(found.iterator()));
+            queries.send(context, format, found.stream());
         }
     }
 
@@ -236,9 +221,7 @@ record ServiceRoutes(
         if (wantsText(context)) {
             ConsulResponse.error(context, 404, text);
         } else {
-            context.response()
-                    .setStatusCode(HttpResponseStatus.NOT_FOUND.code())
-                    .putHeader("X-Consul-Reason", text.replaceAll("[^ -~]", "?"));
+            context.response().setStatusCode(404).putHeader("X-Consul-Reason", text.replaceAll("[^ -~]", "?"));
             ConsulResponse.json(context, body);
         }
     }
@@ -256,13 +239,9 @@ record ServiceRoutes(
     }
 
     private void local(RoutingContext context, Consumer<List<Local>> respond) {
-        Function<LocalService, Local> local = service -> Local.of(service, agent.datacenter());
-        TableQueries.read(
-                context,
-                LocalViews.of(ApiRequest.of(context), services, gate),
-                all -> respond.accept(all.stream()
-                        .sorted(Comparator.comparing(LocalViews::sharesIds))
-                        .map(local)
-                        .toList()));
+        TableQueries.read(context, LocalViews.of(ApiRequest.of(context), services, gate), all -> {
+            Stream<LocalService> sorted = all.stream().sorted(Comparator.comparing(LocalViews::sharesIds));
+            respond.accept(sorted.map(one -> Local.of(one, agent.datacenter())).toList());
+        });
     }
 }

@@ -63,25 +63,21 @@ record AgentHandlers(
     private ListBody<LocalService> describe(List<LocalService> local, List<Refusals.Registration> refused) {
         CatalogStatus index = catalog.status();
         ProbeProblems.Current checkProblem = services.checkProblems().current();
+        JsonObject ofCatalog = JsonObject.of("state", index.state().text())
+                .put("instances", index.instances())
+                .put("bytes", index.bytes())
+                .put("problem", index.problem());
+        JsonObject ofTable = JsonObject.of("holds", table.holdsAll() ? "all" : "used")
+                .put("services", table.heldServices())
+                .put("bytes", table.heapBytes())
+                .put("limitBytes", table.maxBytes());
         JsonObject head = new JsonObject()
                 .put("id", agent.id())
                 .put("role", agent.role())
                 .put("upstream", agent.upstream().get())
                 .put("checkProblem", checkProblem == null ? null : checkProblem.text())
-                .put(
-                        "catalog",
-                        new JsonObject()
-                                .put("state", index.state().text())
-                                .put("instances", index.instances())
-                                .put("bytes", index.bytes())
-                                .put("problem", index.problem()));
-        head.put(
-                "table",
-                new JsonObject()
-                        .put("holds", table.holdsAll() ? "all" : "used")
-                        .put("services", table.heldServices())
-                        .put("bytes", table.heapBytes())
-                        .put("limitBytes", table.maxBytes()));
+                .put("catalog", ofCatalog)
+                .put("table", ofTable);
         if (agent.holdsStore().getAsBoolean()) {
             head.put(
                     "capacity",
@@ -133,10 +129,8 @@ record AgentHandlers(
         if (cause instanceof DrainCancelledException) {
             Problem.send(context, 409, "draining was cancelled by another request");
         } else if (cause instanceof TimeoutException) {
-            Problem.send(
-                    context,
-                    503,
-                    "the store has not confirmed the change yet; the agent retries until the store is available");
+            String text = "the store has not confirmed the change yet; the agent retries until the store is available";
+            Problem.send(context, 503, text);
         } else {
             context.fail(cause);
         }

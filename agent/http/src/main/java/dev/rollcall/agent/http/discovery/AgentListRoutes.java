@@ -35,6 +35,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Routes that list agents: {@code /v1/agents} and {@code /v1/services/{name}/consumers}. */
@@ -135,9 +136,9 @@ public final class AgentListRoutes {
                 all.add(new Entry(own, true, "", false));
             }
             byName.forEach((name, row) -> {
-                if (!name.isEmpty()
-                        && all.stream()
-                                .noneMatch(entry -> entry.agent().id().equals(name) && mayBeMember(entry, stored))) {
+                Stream<Entry> named =
+                        all.stream().filter(entry -> entry.agent().id().equals(name));
+                if (!name.isEmpty() && named.noneMatch(entry -> mayBeMember(entry, stored))) {
                     all.add(ofMember(name, row));
                 }
             });
@@ -166,24 +167,9 @@ public final class AgentListRoutes {
     private static Entry ofMember(String name, JsonObject row) {
         JsonArray urls = row.getJsonArray("peerUrls");
         String address = urls.isEmpty() ? "" : urls.getString(0).replaceAll("^.*://\\[?|\\]?:\\d+/?$", "");
-        return new Entry(
-                new AgentRecord(
-                        name,
-                        address,
-                        "",
-                        "",
-                        "",
-                        null,
-                        List.of(),
-                        0,
-                        List.of(),
-                        false,
-                        null,
-                        NodeState.NONE,
-                        List.of()),
-                row.getValue("term") != null,
-                "",
-                false);
+        AgentRecord agent = new AgentRecord(
+                name, address, "", "", "", null, List.of(), 0, List.of(), false, null, NodeState.NONE, List.of());
+        return new Entry(agent, row.getValue("term") != null, "", false);
     }
 
     private static Future<List<Entry>> readable(RoutingContext context, List<Entry> all) {
@@ -198,11 +184,11 @@ public final class AgentListRoutes {
         return scope.filter(names, Function.identity())
                 .map(Set::copyOf)
                 .map(allowed -> all.stream()
-                        .map(entry -> entry.shown(
-                                entry.agent().role(),
-                                entry.agent().services().stream()
-                                        .filter(allowed::contains)
-                                        .toList()))
+                        .map(entry -> {
+                            Stream<String> shown =
+                                    entry.agent().services().stream().filter(allowed::contains);
+                            return entry.shown(entry.agent().role(), shown.toList());
+                        })
                         .toList());
     }
 

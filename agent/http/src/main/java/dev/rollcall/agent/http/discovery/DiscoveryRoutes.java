@@ -15,6 +15,7 @@ import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.LookupShortcut;
 import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.RequestFailures;
+import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
@@ -46,7 +47,6 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -72,21 +72,15 @@ public final class DiscoveryRoutes {
     private static final long HEARTBEAT_MS = 15_000;
 
     /** Record types supported by {@code /resolve}. */
-    private static final Set<DnsRecordType> TYPES = Set.of(
-            DnsRecordType.A,
-            DnsRecordType.AAAA,
-            DnsRecordType.SRV,
-            DnsRecordType.TXT,
-            DnsRecordType.PTR,
-            DnsRecordType.NS,
-            DnsRecordType.SOA);
+    private static final List<DnsRecordType> TYPES = Stream.of("A", "AAAA", "SRV", "TXT", "PTR", "NS", "SOA")
+            .map(DnsRecordType::valueOf)
+            .toList();
 
     private static final List<String> LOOKUP_PARAMETERS = withTarget("all", "filter");
     private static final List<String> LIST_PARAMETERS = withTarget("filter", TextSearch.PARAMETER);
 
     private final UnknownParameters unknown = new UnknownParameters();
     private final Lookup lookup;
-    private final LossConfirmationHandler losses;
     private final Catalog catalog;
     private final DnsResolver dns;
     private final AgentHandlers agent;
@@ -121,7 +115,6 @@ public final class DiscoveryRoutes {
             Gate gate) {
         this.gate = gate;
         this.lookup = registry.table();
-        this.losses = new LossConfirmationHandler(registry.table());
         this.catalog = catalog;
         this.dns = dns;
         this.agent = new AgentHandlers(registry.services(), registry.table(), registrar, agent, catalog, lookups, gate);
@@ -158,10 +151,10 @@ public final class DiscoveryRoutes {
         get(router, gate, "/v1/prometheus/targets", ofAll(this::prometheusTargets));
         get(router, gate, "/v1/agent", agent::show);
         get(router, gate, "/resolve", this::resolve);
-        post(router, "/v1/agent/drain", context -> withBody(context, body -> agent.drain(context, body)));
+        post(router, "/v1/agent/drain", withBody(agent::drain));
         router.post("/v1/agent/handover").failureHandler(InstanceRoutes::fail);
-        post(router, "/v1/agent/handover", context -> withBody(context, body -> agent.handover(context, body)));
-        post(router, "/v1/services/:name/confirm", losses::confirm);
+        post(router, "/v1/agent/handover", withBody(agent::handover));
+        post(router, "/v1/services/:name/confirm", new LossConfirmationHandler(agent.table())::confirm);
     }
 
     /** Returns the route of most requests. */
@@ -183,9 +176,9 @@ public final class DiscoveryRoutes {
         router.route(path).handler(AllowedMethods.refuse("POST", Problem::send));
     }
 
-    private void withBody(RoutingContext context, Handler<Buffer> handler) {
-        bodies.read(context, body -> {
-                    handler.handle(Buffer.buffer(body));
+    private Handler<RoutingContext> withBody(BiConsumer<RoutingContext, Buffer> handler) {
+        return context -> bodies.read(context, body -> {
+                    handler.accept(context, Buffer.buffer(body));
                     return Future.succeededFuture();
                 })
                 .onFailure(context::fail);
@@ -213,8 +206,7 @@ public final class DiscoveryRoutes {
         if (!isStream(context)) {
             selectAll(
                     context,
-                    (selection, all) ->
-                            send(context, lookups, ResponseBodies.services(selection), selection.incomplete()),
+                    (some, all) -> send(context, lookups, ResponseBodies.services(some), some.incomplete()),
                     all -> ResponseBodies.pagedServices(all, "", "]}", page -> filtered(context, page)));
         } else if (catalog.isLocal()) {
             admitStream(context);
@@ -240,8 +232,7 @@ public final class DiscoveryRoutes {
     private void instances(RoutingContext context) {
         selectAll(
                 context,
-                (selection, all) ->
-                        send(context, lists, ResponseBodies.instances(selection, all), selection.incomplete()),
+                (some, all) -> send(context, lists, ResponseBodies.instances(some, all), some.incomplete()),
                 all -> new PagedList<>(
                         ResponseBodies.instances(all, all).format("", ""),
                         page -> filtered(context, page).map(some -> ResponseBodies.allOf(all.with(some)))));
@@ -252,16 +243,14 @@ public final class DiscoveryRoutes {
                 "[", instance -> PrometheusTargets.encode(instance).encode(), "]");
         selectAll(
                 context,
-                (selection, all) ->
-                        send(context, lists, format.parts(targets(selection).iterator()), selection.incomplete()),
-                all -> new PagedList<>(
-                        format,
-                        page -> filtered(context, page)
-                                .map(some -> targets(all.with(some)).toList())));
+                (some, all) -> send(context, lists, format.parts(targets(some).iterator()), some.incomplete()),
+                all -> new PagedList<>(format, page -> filtered(context, page).map(some -> targets(all.with(some)))));
     }
 
-    private static Stream<Instance> targets(Selection selection) {
-        return ResponseBodies.allOf(selection).stream().filter(instance -> instance.port() != 0);
+    private static List<Instance> targets(Selection selection) {
+        return ResponseBodies.allOf(selection).stream()
+                .filter(instance -> instance.port() != 0)
+                .toList();
     }
 
     private void search(RoutingContext context) {
@@ -377,10 +366,9 @@ public final class DiscoveryRoutes {
 
     private Future<Void> follow(RoutingContext context, List<Target> candidates, boolean all) {
         admitStream(context);
-        EventStream<ServiceView> stream = stream(
-                context,
-                all ? instanceEvents : endpointEvents,
-                () -> isIncomplete(Targets.find(candidates, lookup::inspect).map(Targets.Resolved::whole)));
+        BooleanSupplier incomplete =
+                () -> isIncomplete(Targets.find(candidates, lookup::inspect).map(Targets.Resolved::whole));
+        EventStream<ServiceView> stream = stream(context, all ? instanceEvents : endpointEvents, incomplete);
         try {
             stream.open(
                     candidates.get(0).service(),
@@ -393,11 +381,8 @@ public final class DiscoveryRoutes {
             return Future.failedFuture(full);
         }
         ReadScope scope = ReadScope.of(ApiRequest.of(context));
-        scope.recheck(
-                () -> Future.all(candidates.stream()
-                        .map(target -> scope.require(target.service()))
-                        .toList()),
-                stream::reset);
+        List<String> services = candidates.stream().map(Target::service).toList();
+        scope.recheck(() -> Future.all(services.stream().map(scope::require).toList()), stream::reset);
         return Future.succeededFuture();
     }
 
@@ -506,6 +491,15 @@ public final class DiscoveryRoutes {
         return context.response()
                 .putHeader(HttpHeaders.CONTENT_TYPE, "application/json")
                 .putHeader(HttpHeaders.CACHE_CONTROL, "no-store");
+    }
+
+    /** @param what what has not happened, if the failure is one of the store */
+    static void failInStore(RoutingContext context, String what, Throwable cause) {
+        if (cause instanceof RejectedException) {
+            context.fail(cause);
+        } else {
+            StoreErrors.problem(what, cause).send(context);
+        }
     }
 
     private static void fail(RoutingContext context) {

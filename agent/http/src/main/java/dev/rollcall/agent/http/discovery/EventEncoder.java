@@ -81,12 +81,9 @@ final class EventEncoder<T> {
     Iterator<Buffer> event(@Nullable T lastSent, T state, boolean reset, Quality quality) {
         Event<T> event = last;
         if (event == null || !event.isFor(lastSent, state, reset, quality)) {
-            event = new Event<>(
-                    lastSent == null ? null : new WeakReference<>(lastSent),
-                    new WeakReference<>(state),
-                    reset,
-                    quality,
-                    shared(encode(lastSent, state, reset, quality)));
+            WeakReference<T> before = lastSent == null ? null : new WeakReference<>(lastSent);
+            List<Buffer> shared = shared(encode(lastSent, state, reset, quality));
+            event = new Event<>(before, new WeakReference<>(state), reset, quality, shared);
             last = event;
         }
         List<Buffer> parts = event.parts();

@@ -47,7 +47,7 @@ final class EventStream<T> {
     /** The rest of the event that is being sent; null between events. */
     private @Nullable SoftReference<Iterator<Buffer>> rest;
 
-    private @Nullable Subscription subscription;
+    private Subscription subscription = () -> {};
     private long heartbeat = -1;
     private int stalledHeartbeats;
     private boolean writing;
@@ -183,9 +183,7 @@ final class EventStream<T> {
         ended = true;
         rest = null;
         context.vertx().cancelTimer(heartbeat);
-        if (subscription != null) {
-            subscription.close();
-        }
+        subscription.close();
         onEnd.run();
     }
 }

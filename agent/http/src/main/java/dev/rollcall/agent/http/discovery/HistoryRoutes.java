@@ -4,7 +4,6 @@ import dev.rollcall.agent.access.Gate;
 import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.PartStream;
-import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.history.HistoryEvent;
@@ -61,11 +60,7 @@ public final class HistoryRoutes {
                 .onSuccess(result -> send(context, encode(query, result)))
                 .onFailure(cause -> {
                     requests.decrementAndGet();
-                    if (cause instanceof RejectedException) {
-                        context.fail(cause);
-                    } else {
-                        StoreErrors.problem("the store cannot be read", cause).send(context);
-                    }
+                    DiscoveryRoutes.failInStore(context, "the store cannot be read", cause);
                 });
     }
 
@@ -93,22 +88,17 @@ public final class HistoryRoutes {
             throw RequestBody.invalid("the parameter instance is empty: use the id of an instance");
         }
         Instant now = Instant.now();
-        return new Query(
-                service,
-                instance,
-                time(context, "since", now, 0),
-                time(context, "until", now, Long.MAX_VALUE),
-                number(context, "before", Long.MAX_VALUE, Long.MAX_VALUE),
-                (int) number(context, "limit", DEFAULT_EVENTS, HistoryReader.MAX_EVENTS));
+        long since = time(context, "since", now, 0);
+        long until = time(context, "until", now, Long.MAX_VALUE);
+        long before = number(context, "before", Long.MAX_VALUE, Long.MAX_VALUE);
+        int limit = (int) number(context, "limit", DEFAULT_EVENTS, HistoryReader.MAX_EVENTS);
+        return new Query(service, instance, since, until, before, limit);
     }
 
     private static long number(RoutingContext context, String name, long defaultValue, long max) {
         String text = context.request().getParam(name);
-        if (text == null) {
-            return defaultValue;
-        }
         try {
-            long number = Long.parseLong(text);
+            long number = text == null ? defaultValue : Long.parseLong(text);
             if (number >= 1 && number <= max) {
                 return number;
             }
@@ -136,18 +126,12 @@ public final class HistoryRoutes {
     private static JsonObject encode(Query query, Result result) {
         JsonArray events = new JsonArray();
         result.events().forEach(event -> events.add(encode(event, query.service())));
-        JsonObject body = new JsonObject();
-        if (query.service() != null) {
-            body.put("service", query.service());
-        }
+        JsonObject body = query.service() == null ? new JsonObject() : JsonObject.of("service", query.service());
         body.put("events", events);
         if (result.next() != 0) {
             body.put("next", result.next());
         }
-        if (result.stale()) {
-            body.put("stale", true);
-        }
-        return body;
+        return result.stale() ? body.put("stale", true) : body;
     }
 
     private static JsonObject encode(HistoryEvent event, @Nullable String service) {
@@ -160,10 +144,7 @@ public final class HistoryRoutes {
         if (event.late()) {
             json.put("late", true);
         }
-        if (event.count() > 1) {
-            json.put("count", event.count()).put("until", time(event.untilMs()));
-        }
-        return json;
+        return event.count() > 1 ? json.put("count", event.count()).put("until", time(event.untilMs())) : json;
     }
 
     private static String time(long epochMs) {

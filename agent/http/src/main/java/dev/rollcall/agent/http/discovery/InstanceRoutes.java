@@ -1,5 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
+import static dev.rollcall.agent.http.discovery.DiscoveryRoutes.serviceOf;
+
 import dev.rollcall.agent.access.Gate;
 import dev.rollcall.agent.access.Permit;
 import dev.rollcall.agent.access.ReadScope;
@@ -92,21 +94,16 @@ public final class InstanceRoutes {
         write(router.put(INSTANCE + "/checks/:check"), withBody(List.of("status", "output"), this::report));
         router.route(INSTANCE + "/checks/:check").handler(AllowedMethods.refuse("PUT", Problem::send));
         write(router.post(INSTANCE + "/override"), withBody(OVERRIDE_FIELDS, this::override));
-        write(
-                router.delete(INSTANCE + "/override"),
-                context -> override(
-                        context,
-                        InstanceOverride.NONE,
-                        Set.of(Part.values()),
-                        context.request().getParam("reason", "")));
+        write(router.delete(INSTANCE + "/override"), context -> {
+            String reason = context.request().getParam("reason", "");
+            return override(context, InstanceOverride.NONE, Set.of(Part.values()), reason);
+        });
         router.route(INSTANCE + "/override").handler(AllowedMethods.refuse("POST, DELETE", Problem::send));
         write(router.get(INSTANCE + "/checks"), this::checks);
         router.route(INSTANCE + "/checks").handler(AllowedMethods.refuse("GET", Problem::send));
 
         write(router.put(SPLIT), withBody(List.of("split", "force"), this::split));
-        write(
-                router.delete(SPLIT),
-                context -> encodeSplit(splits.reset(permit(context), DiscoveryRoutes.serviceOf(context))));
+        write(router.delete(SPLIT), context -> encodeSplit(splits.reset(permit(context), serviceOf(context))));
         read(router.get(SPLIT), this::showSplit);
         router.route(SPLIT).handler(AllowedMethods.refuse("GET, HEAD, PUT, DELETE", Problem::send));
         write(router.post("/v1/external"), withBody(SERVICE_FIELDS, this::register));
@@ -158,7 +155,7 @@ public final class InstanceRoutes {
 
     private Future<JsonObject> delete(RoutingContext context) {
         return registrar
-                .deregister(permit(context), DiscoveryRoutes.serviceOf(context), context.pathParam("id"))
+                .deregister(permit(context), serviceOf(context), context.pathParam("id"))
                 .map(InstanceRoutes::labels);
     }
 
@@ -168,7 +165,7 @@ public final class InstanceRoutes {
                 || context.queryParams().contains("status")) {
             throw RequestBody.invalid("send the status in the body: passing, warning or critical");
         }
-        String name = DiscoveryRoutes.serviceOf(context);
+        String name = serviceOf(context);
         String id = context.pathParam("id");
         String check = context.pathParam("check");
         return registrar
@@ -202,16 +199,14 @@ public final class InstanceRoutes {
     }
 
     private static @Nullable Instant until(RequestBody body, Instant now) {
-        if (body.has("for") == body.has("until")) {
-            if (body.has("for")) {
-                throw RequestBody.invalid("send either for or until");
-            }
-            return null;
+        if (body.has("for") && body.has("until")) {
+            throw RequestBody.invalid("send either for or until");
+        }
+        if (body.has("for")) {
+            return now.plus(body.duration("for", Duration.ZERO));
         }
         try {
-            return body.has("for")
-                    ? now.plus(body.duration("for", Duration.ZERO))
-                    : OffsetDateTime.parse(body.text("until")).toInstant();
+            return body.has("until") ? OffsetDateTime.parse(body.text("until")).toInstant() : null;
         } catch (DateTimeParseException malformed) {
             throw RequestBody.invalid("until has to be a time with its offset, such as 2030-01-31T18:00:00Z");
         }
@@ -222,7 +217,7 @@ public final class InstanceRoutes {
         OverrideChange change = new OverrideChange(set, ended, reason, permit.userOrAgent());
         boolean wait = Parameters.exactFlag(context, "wait");
         return registrar
-                .override(permit, DiscoveryRoutes.serviceOf(context), context.pathParam("id"), change, wait)
+                .override(permit, serviceOf(context), context.pathParam("id"), change, wait)
                 .map(changed -> withWarnings(changed, ignoredTags(set, changed)));
     }
 
@@ -240,11 +235,11 @@ public final class InstanceRoutes {
 
     private Future<JsonObject> split(RoutingContext context, RequestBody body) {
         Split split = Split.decode(body.require("split").object("split"));
-        return encodeSplit(splits.set(permit(context), DiscoveryRoutes.serviceOf(context), split, body.flag("force")));
+        return encodeSplit(splits.set(permit(context), serviceOf(context), split, body.flag("force")));
     }
 
     private void showSplit(RoutingContext context) {
-        String service = DiscoveryRoutes.serviceOf(context);
+        String service = serviceOf(context);
         encodeSplit(ReadScope.of(ApiRequest.of(context)).read(service, () -> splits.read(service)))
                 .onComplete(body -> DiscoveryRoutes.json(context, body), context::fail);
     }
@@ -255,7 +250,7 @@ public final class InstanceRoutes {
 
     private Future<JsonObject> checks(RoutingContext context) {
         return registrar
-                .readChecks(permit(context), DiscoveryRoutes.serviceOf(context), context.pathParam("id"))
+                .readChecks(permit(context), serviceOf(context), context.pathParam("id"))
                 .map(checks -> JsonObject.of("checks", checks));
     }
 
@@ -305,7 +300,7 @@ public final class InstanceRoutes {
     }
 
     private Future<JsonObject> deregister(RoutingContext context) {
-        String service = DiscoveryRoutes.serviceOf(context);
+        String service = serviceOf(context);
         return external.deregister(permit(context), service, context.pathParam("id"))
                 .map(id -> JsonObject.of("service", service, "id", id));
     }
@@ -316,9 +311,7 @@ public final class InstanceRoutes {
                 .matching(one -> service == null || one.service().equals(Labels.of(service)))
                 .compose(all -> ReadScope.of(ApiRequest.of(context)).filter(all, ExternalServices.Entry::service))
                 .map(readable -> readable.stream().map(InstanceRoutes::encode).toList())
-                .onComplete(
-                        list -> DiscoveryRoutes.json(context, JsonObject.of("instances", new JsonArray(list))),
-                        context::fail);
+                .onComplete(list -> DiscoveryRoutes.json(context, JsonObject.of("instances", list)), context::fail);
     }
 
     private static JsonObject encode(ExternalServices.Entry one) {

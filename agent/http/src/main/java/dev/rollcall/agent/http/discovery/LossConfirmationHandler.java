@@ -2,12 +2,11 @@ package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.agent.access.Permit;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.http.StoreErrors;
-import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.table.EndpointTable;
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
@@ -20,28 +19,16 @@ record LossConfirmationHandler(EndpointTable table) {
 
     void confirm(RoutingContext context) {
         String service = DiscoveryRoutes.serviceOf(context);
+        String key = InstanceRecord.INSTANCES + service;
         Permit permit = Permit.of(ApiRequest.of(context));
-        permit.require(List.of(service))
+        Future<Integer> confirmed = permit.require(List.of(service))
                 .compose(owner -> permit.write(backend -> table.confirmLosses(
-                        service, permit.userOrAgent(), new EtcdKeyValue(new EtcdClient(context.vertx(), backend)))))
-                .onSuccess(removed -> {
-                    LOG.info(
-                            "{}: the loss of instances was confirmed by a request, {} suspects removed",
-                            service,
-                            removed);
-                    DiscoveryRoutes.json(
-                            context, new JsonObject().put("service", service).put("removed", removed));
-                })
-                .onFailure(cause -> {
-                    if (cause instanceof RejectedException) {
-                        context.fail(cause);
-                    } else {
-                        StoreErrors.problem(
-                                        "the store has not recorded the confirmation in the key "
-                                                + InstanceRecord.INSTANCES + service,
-                                        cause)
-                                .send(context);
-                    }
-                });
+                        service, permit.userOrAgent(), new EtcdKeyValue(new EtcdClient(context.vertx(), backend)))));
+        confirmed.onSuccess(removed -> {
+            LOG.info("{}: the loss of instances was confirmed by a request, {} suspects removed", service, removed);
+            DiscoveryRoutes.json(context, JsonObject.of("service", service, "removed", removed));
+        });
+        confirmed.onFailure(cause -> DiscoveryRoutes.failInStore(
+                context, "the store has not recorded the confirmation in the key " + key, cause));
     }
 }

@@ -86,17 +86,15 @@ final class PagedEventStream implements PartStream.Source {
 
     private Future<Void> send(Selection all, PartStream stream) {
         sentIndex = all.index();
-        PagedList<?> list = ResponseBodies.pagedServices(
-                all,
-                "event: services\nid: " + all.index() + "\ndata: ",
-                "],\"removed\":[],\"reset\":true}\n\n",
-                Future::succeededFuture);
+        String begin = "event: services\nid: " + all.index() + "\ndata: ";
+        String end = "],\"removed\":[],\"reset\":true}\n\n";
+        PagedList<?> list = ResponseBodies.pagedServices(all, begin, end, Future::succeededFuture);
         return catalog.scans().read(ApiRequest.of(context), pages -> {
             long startNanos = System.nanoTime();
             Promise<Void> sent = Promise.promise();
             send(list.parts(pages), stream, sent);
             return sent.future()
-                    .andThen(end ->
+                    .andThen(done ->
                             pausedUntilNanos = System.nanoTime() + PAUSE_FACTOR * (System.nanoTime() - startNanos));
         });
     }

@@ -30,8 +30,6 @@ final class PrometheusTargets {
                         PREFIX + "meta_" + NOT_IN_LABEL_NAMES.matcher(key).replaceAll("_"), value));
         instance.ports()
                 .forEach((name, port) -> labels.put(PREFIX + "port_" + name.replace('-', '_'), port.toString()));
-        return new JsonObject()
-                .put("targets", JsonArray.of(instance.hostPort()))
-                .put("labels", labels);
+        return JsonObject.of("targets", JsonArray.of(instance.hostPort()), "labels", labels);
     }
 }

@@ -55,10 +55,8 @@ final class ResponseBodies {
             if (field.getValue() instanceof Integer count) {
                 first.put(field.getKey(), first.getInteger(field.getKey(), 0) + count);
             } else if (field.getValue() instanceof JsonArray tags) {
-                putTags(
-                        first,
-                        Stream.concat(first.getJsonArray("tags", new JsonArray()).stream(), tags.stream())
-                                .map(String::valueOf));
+                JsonArray known = first.getJsonArray("tags", new JsonArray());
+                putTags(first, Stream.concat(known.stream(), tags.stream()).map(String::valueOf));
             } else if (field.getKey().equals("statuses") && field.getValue() instanceof JsonObject counts) {
                 sum(first.getJsonObject(field.getKey()), counts);
             } else {
@@ -92,9 +90,8 @@ final class ResponseBodies {
                 .put("endpoints", view.endpoints().size())
                 .put("instances", view.instances().size())
                 .put("statuses", statuses(view));
-        putTags(
-                TrafficReport.addRules(view.rules(), service),
-                view.instances().stream().flatMap(instance -> instance.tags().stream()));
+        TrafficReport.addRules(view.rules(), service);
+        putTags(service, view.instances().stream().flatMap(instance -> instance.tags().stream()));
         return view.isProtected() ? service.put("protected", true).put("suspects", view.suspects()) : service;
     }
 
@@ -182,11 +179,8 @@ final class ResponseBodies {
             return new ListBody<>(response, "endpoints", view.endpoints(), InstanceRecord::publicView);
         }
         TrafficReport traffic = new TrafficReport(unfiltered);
-        return new ListBody<>(
-                TrafficReport.addRules(view.rules(), response),
-                "instances",
-                view.instances(),
-                instance -> traffic.addShare(instance, record(instance)));
+        TrafficReport.addRules(view.rules(), response);
+        return new ListBody<>(response, "instances", view.instances(), one -> traffic.addShare(one, record(one)));
     }
 
     private static boolean lookAlike(List<Instance> first, List<Instance> second) {

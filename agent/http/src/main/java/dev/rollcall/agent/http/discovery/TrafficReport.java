@@ -9,6 +9,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -67,8 +68,8 @@ final class TrafficReport {
     JsonObject ofSplit() {
         JsonArray parts = new JsonArray();
         JsonArray warnings = new JsonArray();
-        for (String part : Stream.concat(split.percents().keySet().stream(), Stream.of(Split.REST))
-                .toList()) {
+        Set<String> tags = split.percents().keySet();
+        for (String part : Stream.concat(tags.stream(), Stream.of(Split.REST)).toList()) {
             Predicate<Instance> inPart =
                     instance -> instance.isEndpoint() && split.partOf(instance).equals(part);
             long healthy = view.instances().stream().filter(inPart).count();
@@ -82,10 +83,7 @@ final class TrafficReport {
             }
         }
         view.instances().stream()
-                .filter(instance -> split.percents().keySet().stream()
-                                .filter(instance::hasTag)
-                                .count()
-                        > 1)
+                .filter(instance -> tags.stream().filter(instance::hasTag).count() > 1)
                 .findFirst()
                 .ifPresent(one -> warnings.add("an instance with several of the tags counts for the smallest share: "
                         + one.registeredId() + " counts for " + split.partOf(one)));

@@ -2,7 +2,6 @@ package dev.rollcall.agent.http.consul.common;
 
 import dev.rollcall.agent.base.GoDuration;
 import dev.rollcall.agent.http.body.RejectedException;
-import io.vertx.core.MultiMap;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
@@ -22,10 +21,10 @@ public record BlockingParameters(long index, long waitMs) {
 
     /** @throws RejectedException if the parameters of the request are invalid */
     public static BlockingParameters parse(RoutingContext context) {
-        MultiMap parameters = context.request().params();
+
         long waitMs = DEFAULT_WAIT_MS;
-        String wait = parameters.get("wait");
-        if (wait != null && !wait.isEmpty()) {
+        String wait = context.request().getParam("wait", "");
+        if (!wait.isEmpty()) {
             Duration duration = GoDuration.parse(wait);
             if (duration == null) {
                 throw new RejectedException(
@@ -33,9 +32,9 @@ public record BlockingParameters(long index, long waitMs) {
             }
             waitMs = duration.isZero() ? DEFAULT_WAIT_MS : Math.max(1, Math.min(duration.toMillis(), MAX_WAIT_MS));
         }
-        String index = parameters.get("index");
+        String index = context.request().getParam("index", "");
         try {
-            return new BlockingParameters(index == null || index.isEmpty() ? 0 : Long.parseUnsignedLong(index), waitMs);
+            return new BlockingParameters(index.isEmpty() ? 0 : Long.parseUnsignedLong(index), waitMs);
         } catch (NumberFormatException invalid) {
             throw new RejectedException(400, "Invalid index: use the value of X-Consul-Index of the last response");
         }

@@ -69,10 +69,8 @@ public final class BlockingQueries {
         if (close) {
             context.response().putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
         }
-        ConsulResponse.error(
-                context,
-                429,
-                "too many blocking queries (limit " + max + "): try again, use another agent, or poll without index");
+        String advice = "try again, use another agent, or poll without index";
+        ConsulResponse.error(context, 429, "too many blocking queries (limit " + max + "): " + advice);
         if (close) {
             context.request().connection().close();
         }

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.consul.common;
 
 import dev.rollcall.agent.http.Bodies;
+import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.Json;
@@ -56,6 +57,11 @@ public final class ConsulResponse {
     public static void json(RoutingContext context, @Nullable Object body) {
         boolean pretty = context.request().params().contains("pretty");
         jsonHead(context).end(Bodies.of(context, pretty ? Json.encodePrettily(body) + "\n" : Json.encode(body)));
+    }
+
+    /** Sends a result as JSON when it is known, or fails the request. */
+    public static void result(RoutingContext context, Future<?> result) {
+        result.onComplete(body -> json(context, body), context::fail);
     }
 
     /** Sets the headers of every JSON response. */

@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,8 +112,7 @@ public final class JsonBody extends JsonReader {
     }
 
     /** @throws InvalidServiceException if the body is not a JSON object */
-    public static JsonBody parse(@Nullable Buffer body) {
-        Buffer bytes = body == null ? Buffer.buffer() : body;
+    public static JsonBody parse(Buffer bytes) {
         String text = bytes.toString();
         JsonSize.require("the body", text);
         JsonObject json;
@@ -146,6 +146,15 @@ public final class JsonBody extends JsonReader {
     /** Whether a field has a value other than its zero value, which many clients send for fields that are not set. */
     public boolean isSet(String name) {
         return !isZero(read(name));
+    }
+
+    /** Returns the first of these texts that is not empty, and does not read the later ones. */
+    public String firstText(String... names) {
+        return Stream.of(names)
+                .map(this::text)
+                .filter(text -> !text.isEmpty())
+                .findFirst()
+                .orElse("");
     }
 
     /** Whether any field is set. */
@@ -227,6 +236,13 @@ public final class JsonBody extends JsonReader {
                     + ": use a number with a unit, such as 10s or 5m");
         }
         return duration;
+    }
+
+    /** Returns the field {@code Check}, if it is set, and then those of {@code Checks}. */
+    public List<JsonBody> checks() {
+        List<JsonBody> list = objects("Checks");
+        Stream<JsonBody> single = Stream.of(part(object("Check"))).filter(JsonBody::isSet);
+        return Stream.concat(single, list.stream()).toList();
     }
 
     public List<JsonBody> objects(String name) {

@@ -7,7 +7,7 @@ import dev.rollcall.agent.consul.KeyList;
 import dev.rollcall.agent.consul.KeyOperations;
 import dev.rollcall.agent.consul.KeyState;
 import dev.rollcall.agent.consul.KeyWrite;
-import dev.rollcall.agent.consul.Session;
+import dev.rollcall.agent.consul.ListSource;
 import dev.rollcall.agent.consul.Sessions;
 import dev.rollcall.agent.consul.StoreKeys;
 import dev.rollcall.agent.http.PartStream;
@@ -23,6 +23,7 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.json.JsonArray;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Handlers of {@code /v1/kv}. */
@@ -34,37 +35,26 @@ record KeyHandlers(KeyOperations keys, Sessions sessions, QueryRunner queries, B
         MultiMap parameters = context.request().params();
         if (parameters.contains("keys")) {
             // Consul accepts the misspelt name as well.
-            ByteString separator = ByteString.copyFromUtf8(
-                    parameters.contains("separator")
-                            ? parameters.get("separator")
-                            : context.request().getParam("seperator", ""));
+            String misspelt = context.request().getParam("seperator", "");
+            ByteString separator = ByteString.copyFromUtf8(context.request().getParam("separator", misspelt));
             queries.run(context, List.of(KeyRange.prefix(StoreKeys.value(key))), mode -> {
-                KeyList names = new KeyList(keys.client(), key, separator, mode.stale());
+                ListSource names = KeyList.of(keys.client(), key, separator, mode.stale());
                 return StoreList.send(context, mode, names, memory, key.isEmpty());
             });
         } else if (parameters.contains("recurse")) {
-            queries.run(
-                    context,
-                    List.of(KeyRange.prefix(StoreKeys.value(key)), KeyRange.prefix(StoreKeys.lock(key))),
-                    mode -> StoreList.send(
-                            context, mode, new EntryList(keys.client(), key, mode.stale()), memory, false));
+            var watched = List.of(KeyRange.prefix(StoreKeys.value(key)), KeyRange.prefix(StoreKeys.lock(key)));
+            queries.run(context, watched, mode -> {
+                ListSource entries = EntryList.of(keys.client(), key, mode.stale());
+                return StoreList.send(context, mode, entries, memory, false);
+            });
         } else {
             requireKey(key);
-            queries.run(
-                    context,
-                    List.of(KeyRange.key(StoreKeys.value(key)), KeyRange.key(StoreKeys.lock(key))),
-                    mode -> PartStream.send(
-                            context,
-                            () -> memory.queued() > 0,
-                            stream -> memory.hold(
-                                    KvRoutes.MAX_VALUE_BYTES,
-                                    () -> keys.read(key, mode.stale(), 0).compose(state -> {
-                                        if (state.isUnchangedSince(mode.awaitedIndex())) {
-                                            return Future.failedFuture(new QueryRunner.Unchanged(state.revision()));
-                                        }
-                                        mode.setHeaders(context, state.revision());
-                                        return entry(context, state, stream);
-                                    }))));
+            var watched = List.of(KeyRange.key(StoreKeys.value(key)), KeyRange.key(StoreKeys.lock(key)));
+            queries.run(context, watched, mode -> {
+                PartStream.Source entry =
+                        stream -> keys.read(key, mode.stale(), 0).compose(state -> entry(context, mode, state, stream));
+                return StoreList.sendParts(context, memory, KvRoutes.MAX_VALUE_BYTES, entry);
+            });
         }
     }
 
@@ -74,7 +64,11 @@ record KeyHandlers(KeyOperations keys, Sessions sessions, QueryRunner queries, B
         }
     }
 
-    private Future<Void> entry(RoutingContext context, KeyState state, PartStream stream) {
+    private Future<Void> entry(RoutingContext context, QueryRunner.Mode mode, KeyState state, PartStream stream) {
+        if (state.isUnchangedSince(mode.awaitedIndex())) {
+            return Future.failedFuture(new QueryRunner.Unchanged(state.revision()));
+        }
+        mode.setHeaders(context, state.revision());
         KeyValue value = state.value();
         if (value == null) {
             return context.response().setStatusCode(404).end();
@@ -98,15 +92,11 @@ record KeyHandlers(KeyOperations keys, Sessions sessions, QueryRunner queries, B
         requireKey(key);
         refuseConflicts(context, "cas", "acquire", "release");
         MultiMap parameters = context.request().params();
-        long flags = parameters.contains("flags") ? number(context, "flags") : 0;
-        long cas = parameters.contains("cas") ? number(context, "cas") : 0;
-        bodies.read(
-                        context,
-                        value -> condition(parameters, cas)
-                                .compose(condition ->
-                                        keys.write(new KeyWrite(key, ByteString.copyFrom(value), flags, condition))))
-                .onSuccess(written -> ConsulResponse.json(context, written))
-                .onFailure(context::fail);
+        long flags = number(context, "flags");
+        long cas = number(context, "cas");
+        Function<byte[], Future<Boolean>> write = value -> condition(parameters, cas)
+                .compose(condition -> keys.write(new KeyWrite(key, ByteString.copyFrom(value), flags, condition)));
+        ConsulResponse.result(context, bodies.read(context, write));
     }
 
     private Future<KeyWrite.Condition> condition(MultiMap parameters, long cas) {
@@ -121,11 +111,10 @@ record KeyHandlers(KeyOperations keys, Sessions sessions, QueryRunner queries, B
         }
         String id = sessionId(parameters.get("acquire"));
         return sessions.find(id, false).map(found -> {
-            Session session = found.session();
-            if (session == null) {
+            if (found.session() == null) {
                 throw new RejectedException(500, "invalid session \"" + id + '"');
             }
-            return new KeyWrite.Acquire(session);
+            return new KeyWrite.Acquire(found.session());
         });
     }
 
@@ -149,7 +138,7 @@ record KeyHandlers(KeyOperations keys, Sessions sessions, QueryRunner queries, B
                     ? keys.deleteIfUnchanged(key, number(context, "cas"))
                     : keys.delete(key).map(true);
         }
-        deleted.onSuccess(done -> ConsulResponse.json(context, done)).onFailure(context::fail);
+        ConsulResponse.result(context, deleted);
     }
 
     private static void refuseConflicts(RoutingContext context, String... parameters) {
@@ -162,9 +151,9 @@ record KeyHandlers(KeyOperations keys, Sessions sessions, QueryRunner queries, B
     }
 
     private static long number(RoutingContext context, String parameter) {
-        String text = context.request().getParam(parameter);
+
         try {
-            return Long.parseUnsignedLong(text);
+            return Long.parseUnsignedLong(context.request().getParam(parameter, "0"));
         } catch (NumberFormatException malformed) {
             throw new RejectedException(400, "Invalid " + parameter + ": use a number from 0 to 2^64-1");
         }

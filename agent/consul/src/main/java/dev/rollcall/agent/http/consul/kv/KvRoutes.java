@@ -102,15 +102,10 @@ public final class KvRoutes {
         this.datacenter = datacenter;
         this.memory = new BodyMemory(valueBytes);
         this.txnMemory = new BodyMemory(valueBytes / 4);
-        this.agentSessions = new AgentSessions(
-                vertx,
-                stores.renewers().stream()
-                        .map(user -> new EtcdClient(vertx, user))
-                        .toList(),
-                table,
-                catalog,
-                nodes,
-                node);
+        List<EtcdClient> renewers = stores.renewers().stream()
+                .map(user -> new EtcdClient(vertx, user))
+                .toList();
+        this.agentSessions = new AgentSessions(vertx, renewers, table, catalog, nodes, node);
         this.blockingQueries = blockingQueries;
         this.watches = new RangeWatches(vertx);
         this.withoutToken = handlers(stores.anonymous(), null);
@@ -135,9 +130,8 @@ public final class KvRoutes {
             return withoutToken;
         }
         Backend backend = new TokenBackend(stores.clients(), caller);
-        return handlers(
-                backend,
-                new Sessions.Creator(backend, caller.token() == null || TokenFormats.idOf(caller.token()) != null));
+        boolean durable = caller.token() == null || TokenFormats.idOf(caller.token()) != null;
+        return handlers(backend, new Sessions.Creator(backend, durable));
     }
 
     /** Returns the memory of values in incomplete requests and unsent responses. */

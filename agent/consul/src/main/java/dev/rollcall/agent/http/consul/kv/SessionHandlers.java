@@ -12,6 +12,7 @@ import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonSize;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
@@ -25,9 +26,9 @@ record SessionHandlers(Sessions sessions, QueryRunner queries, BodyMemory memory
     private static final String PATH = "/v1/session/";
 
     void create(RoutingContext context) {
-        bodies.read(context, body -> sessions.create(parse(body), ToleratedRequests.of(ApiRequest.of(context))))
-                .onSuccess(id -> ConsulResponse.json(context, new JsonObject().put("ID", id)))
-                .onFailure(context::fail);
+        Future<String> created = bodies.read(
+                context, body -> sessions.create(parse(body), ToleratedRequests.of(ApiRequest.of(context))));
+        ConsulResponse.result(context, created.map(id -> JsonObject.of("ID", id)));
     }
 
     private static JsonObject parse(byte[] body) {
@@ -41,35 +42,28 @@ record SessionHandlers(Sessions sessions, QueryRunner queries, BodyMemory memory
 
     void renew(RoutingContext context) {
         String id = name(context, "renew/", "Missing session");
-        sessions.renew(id)
-                .onSuccess(session -> {
-                    if (session == null) {
-                        ConsulResponse.error(context, 404, "Session id '" + id + "' not found");
-                    } else {
-                        ConsulResponse.json(context, List.of(session.toJson()));
-                    }
-                })
-                .onFailure(context::fail);
+        ConsulResponse.result(context, sessions.renew(id).map(session -> {
+            if (session == null) {
+                throw new RejectedException(404, "Session id '" + id + "' not found");
+            }
+            return List.of(session.toJson());
+        }));
     }
 
     void destroy(RoutingContext context) {
         String id = name(context, "destroy/", "Missing session");
-        sessions.destroy(id)
-                .onSuccess(done -> ConsulResponse.json(context, true))
-                .onFailure(context::fail);
+        ConsulResponse.result(context, sessions.destroy(id).map(true));
     }
 
     void info(RoutingContext context) {
         String id = name(context, "info/", "Missing session");
-        queries.run(
-                context,
-                List.of(KeyRange.key(StoreKeys.session(id))),
-                mode -> sessions.find(id, mode.stale()).map(found -> {
-                    mode.setHeaders(context, found.revision());
-                    Session session = found.session();
-                    ConsulResponse.json(context, session == null ? List.of() : List.of(session.toJson()));
-                    return null;
-                }));
+        QueryRunner.Query query = mode -> sessions.find(id, mode.stale()).map(found -> {
+            mode.setHeaders(context, found.revision());
+            Session session = found.session();
+            ConsulResponse.json(context, session == null ? List.of() : List.of(session.toJson()));
+            return null;
+        });
+        queries.run(context, List.of(KeyRange.key(StoreKeys.session(id))), query);
     }
 
     void ofNode(RoutingContext context) {
@@ -81,10 +75,9 @@ record SessionHandlers(Sessions sessions, QueryRunner queries, BodyMemory memory
     }
 
     private void list(RoutingContext context, @Nullable String node) {
+        List<KeyRange> all = List.of(KeyRange.prefix(StoreKeys.SESSIONS));
         queries.run(
-                context,
-                List.of(KeyRange.prefix(StoreKeys.SESSIONS)),
-                mode -> StoreList.send(context, mode, sessions.list(node, mode.stale()), memory, true));
+                context, all, mode -> StoreList.send(context, mode, sessions.list(node, mode.stale()), memory, true));
     }
 
     private static String name(RoutingContext context, String path, String missing) {

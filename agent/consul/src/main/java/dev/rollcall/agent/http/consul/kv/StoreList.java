@@ -25,21 +25,23 @@ final class StoreList {
      */
     static Future<Void> send(
             RoutingContext context, QueryRunner.Mode mode, ListSource source, BodyMemory memory, boolean allowEmpty) {
+        PartStream.Source parts = stream -> source.next().compose(elements -> {
+            boolean last = source.pages().isDone();
+            if (!context.response().headWritten() && (last || !elements.isEmpty())) {
+                mode.setHeaders(context, source.pages().revision());
+                if (elements.isEmpty() && !allowEmpty) {
+                    return context.response().setStatusCode(404).end();
+                }
+            }
+            return write(context, stream, "[", elements, last ? "]" : "");
+        });
+        return sendParts(context, memory, PART_BYTES, parts);
+    }
+
+    /** Sends a body, and holds this much memory while it reads and writes a part. */
+    static Future<Void> sendParts(RoutingContext context, BodyMemory memory, long bytes, PartStream.Source parts) {
         return PartStream.send(
-                context,
-                () -> memory.queued() > 0,
-                stream -> memory.hold(
-                        PART_BYTES,
-                        () -> source.next().compose(elements -> {
-                            boolean last = source.isDone();
-                            if (!context.response().headWritten() && (last || !elements.isEmpty())) {
-                                mode.setHeaders(context, source.revision());
-                                if (elements.isEmpty() && !allowEmpty) {
-                                    return context.response().setStatusCode(404).end();
-                                }
-                            }
-                            return write(context, stream, "[", elements, last ? "]" : "");
-                        })));
+                context, () -> memory.queued() > 0, stream -> memory.hold(bytes, () -> parts.next(stream)));
     }
 
     /** Writes a part of a list. Only the first one gets {@code begin}, and only the last one has an {@code end}. */

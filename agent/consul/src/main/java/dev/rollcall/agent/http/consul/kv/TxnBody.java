@@ -61,10 +61,8 @@ final class TxnBody {
 
     private static Operation operation(JsonBody element) {
         if (element.has("Node") || element.has("Service") || element.has("Check")) {
-            throw new RejectedException(
-                    400,
-                    "Transactions support only KV operations: use /v1/catalog and /v1/health for nodes, services and"
-                            + " checks");
+            String advice = "use /v1/catalog and /v1/health for nodes, services and checks";
+            throw new RejectedException(400, "Transactions support only KV operations: " + advice);
         }
         if (!element.has("KV")) {
             throw malformed("each operation needs the field KV");
@@ -77,16 +75,12 @@ final class TxnBody {
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(String.join(" ", key, verb, session))) {
             throw malformed("a string contains half of a surrogate pair, such as \\ud800");
         }
-        Operation operation = new Operation(
-                verb,
-                ByteString.copyFromUtf8(key),
-                value(fields.text("Value")),
-                fields.unsigned("Flags"),
-                fields.unsigned("Index"),
-                session);
+        ByteString value = value(fields.text("Value"));
+        long flags = fields.unsigned("Flags");
+        long index = fields.unsigned("Index");
         fields.refuseScopes();
         fields.refuseUnread();
-        return operation;
+        return new Operation(verb, ByteString.copyFromUtf8(key), value, flags, index, session);
     }
 
     /** The command base64 breaks its output into lines, which Consul accepts. */

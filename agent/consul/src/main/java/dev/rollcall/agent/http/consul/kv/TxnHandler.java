@@ -25,21 +25,21 @@ record TxnHandler(
     private static final String PENDING = TxnHandler.class.getName();
 
     void handle(RoutingContext context) {
+        ApiRequest request = ApiRequest.of(context);
         BodyReader bodies = new BodyReader(bodyMemory, KvRoutes.MAX_VALUE_BYTES);
         bodies.read(context, body -> {
                     List<Operation> operations = TxnBody.parse(body);
                     if (operations.stream().noneMatch(Operation::isWrite)) {
                         return read(context, operations);
                     }
-                    if (gate.caller(ApiRequest.of(context)).hasCredentials()
-                            || gate.actsAsAgent(ApiRequest.of(context))) {
+                    if (gate.caller(request).hasCredentials() || gate.actsAsAgent(request)) {
                         return write(context, operations);
                     }
                     int bytes = body.length;
                     context.put(PENDING, (Runnable) () -> bodyMemory
                             .hold(bytes, () -> write(context, operations))
                             .onFailure(context::fail));
-                    gate.identifyWriter(ApiRequest.of(context));
+                    gate.identifyWriter(request);
                     return Future.succeededFuture();
                 })
                 .onFailure(context::fail);
@@ -51,15 +51,12 @@ record TxnHandler(
     }
 
     private Future<Void> write(RoutingContext context, List<Operation> operations) {
+        String tooMany = "Transaction needs more operations than the store permits: split it, or raise"
+                + " --max-txn-ops of the store to 1024";
         return transactions
                 .run(operations, false)
                 .recover(cause -> Future.failedFuture(
-                        EtcdError.TOO_MANY_OPS.matches(cause)
-                                ? new RejectedException(
-                                        413,
-                                        "Transaction needs more operations than the store permits: split it, or raise"
-                                                + " --max-txn-ops of the store to 1024")
-                                : cause))
+                        EtcdError.TOO_MANY_OPS.matches(cause) ? new RejectedException(413, tooMany) : cause))
                 .compose(outcome -> respond(context, outcome, new JsonObject()));
     }
 
@@ -70,14 +67,11 @@ record TxnHandler(
             context.response()
                     .putHeader("X-Consul-KnownLeader", Boolean.toString(mode.outdatedMs() == 0))
                     .putHeader("X-Consul-LastContact", Long.toString(mode.outdatedMs()));
-            return respond(
-                    context,
-                    outcome,
-                    new JsonObject()
-                            .put("Index", 0)
-                            .put("LastContact", TimeUnit.MILLISECONDS.toNanos(mode.outdatedMs()))
-                            .put("KnownLeader", mode.outdatedMs() == 0)
-                            .put("ConsistencyLevel", ""));
+            JsonObject meta = JsonObject.of("Index", 0)
+                    .put("LastContact", TimeUnit.MILLISECONDS.toNanos(mode.outdatedMs()))
+                    .put("KnownLeader", mode.outdatedMs() == 0)
+                    .put("ConsistencyLevel", "");
+            return respond(context, outcome, meta);
         });
     }
 
@@ -86,17 +80,14 @@ record TxnHandler(
         Results results = outcome.results();
         if (results == null) {
             List<JsonObject> errors = outcome.failures().stream()
-                    .map(failure ->
-                            new JsonObject().put("OpIndex", failure.index()).put("What", failure.text()))
+                    .map(failure -> JsonObject.of("OpIndex", failure.index(), "What", failure.text()))
                     .toList();
             context.response().setStatusCode(409);
             ConsulResponse.json(
-                    context,
-                    new JsonObject().putNull("Results").put("Errors", errors).mergeIn(meta));
+                    context, JsonObject.of("Results", null, "Errors", errors).mergeIn(meta));
             return Future.succeededFuture();
         }
-        String end =
-                "]," + new JsonObject().putNull("Errors").mergeIn(meta).encode().substring(1);
+        String end = "]," + JsonObject.of("Errors", null).mergeIn(meta).encode().substring(1);
         return PartStream.send(context, () -> bodyMemory.queued() + resultMemory.queued() > 0, stream -> {
             Supplier<Future<Void>> part = () -> results.next().compose(entries -> {
                 List<JsonObject> wrapped = entries.stream()

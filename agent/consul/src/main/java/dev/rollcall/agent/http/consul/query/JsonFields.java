@@ -11,6 +11,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,12 +22,9 @@ record JsonFields(Schema schema) implements FilterFields<Selector, JsonObject> {
 
     record Selector(List<String> path, Kind kind) {}
 
-    /** A condition on one selected value, which is null if the object does not have the field. */
-    private interface ValueTest {
-        boolean test(@Nullable Object value, Runnable checkpoint);
-    }
-
-    private record FieldTest(Selector selector, ValueTest test) implements Expression<JsonObject> {
+    /** @param test a condition on one selected value, which is null if the object does not have the field */
+    private record FieldTest(Selector selector, BiPredicate<@Nullable Object, Runnable> test)
+            implements Expression<JsonObject> {
         @Override
         public boolean test(JsonObject object, Runnable checkpoint) {
             return anyMatches(object, 0, checkpoint);
@@ -65,10 +63,9 @@ record JsonFields(Schema schema) implements FilterFields<Selector, JsonObject> {
                 if (length == path.size() - 1) {
                     return new Selector(path, Kind.TEXT);
                 }
+                String key = String.join(".", path.subList(length, path.size()));
                 throw new FilterException(
-                        position,
-                        "a key with dots has to be written as " + map + "[\""
-                                + String.join(".", path.subList(length, path.size())) + "\"]");
+                        position, "a key with dots has to be written as " + map + "[\"" + key + "\"]");
             }
         }
         throw new FilterException(position, "unknown selector '" + name + "': valid selectors are " + names());
@@ -82,16 +79,15 @@ record JsonFields(Schema schema) implements FilterFields<Selector, JsonObject> {
     @Override
     public void require(Selector selector, Operator operator, int position) {
         if (!selector.kind().allows(operator)) {
-            throw new FilterException(
-                    position,
-                    String.join(".", selector.path()) + " is a "
-                            + selector.kind().name().toLowerCase(Locale.ROOT)
-                            + ", to which this operator does not apply");
+            String name = String.join(".", selector.path());
+            String kind = selector.kind().name().toLowerCase(Locale.ROOT);
+            throw new FilterException(position, name + " is a " + kind + ", to which this operator does not apply");
         }
     }
 
     @Override
     public Expression<JsonObject> equal(Selector selector, String value, int position) {
+        String name = String.join(".", selector.path());
         if (selector.kind() == Kind.NUMBER) {
             try {
                 long number = Long.parseLong(value);
@@ -99,8 +95,7 @@ record JsonFields(Schema schema) implements FilterFields<Selector, JsonObject> {
                         selector,
                         (actual, checkpoint) -> actual instanceof Number other && other.longValue() == number);
             } catch (NumberFormatException notWhole) {
-                throw new FilterException(
-                        position, String.join(".", selector.path()) + " is an integer, but '" + value + "' is not");
+                throw new FilterException(position, name + " is an integer, but '" + value + "' is not");
             }
         }
         if (selector.kind() == Kind.BOOLEAN) {
@@ -111,7 +106,7 @@ record JsonFields(Schema schema) implements FilterFields<Selector, JsonObject> {
             return new FieldTest(selector, (actual, checkpoint) -> Boolean.TRUE.equals(actual) == expected);
         }
         // Consul omits some empty fields, but a missing metadata key differs from an empty value.
-        Object missing = schema.fields().containsKey(String.join(".", selector.path())) ? "" : null;
+        Object missing = schema.fields().containsKey(name) ? "" : null;
         return new FieldTest(selector, (actual, checkpoint) -> value.equals(actual == null ? missing : actual));
     }
 

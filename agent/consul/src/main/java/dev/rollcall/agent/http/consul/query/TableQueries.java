@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -76,15 +77,19 @@ public final class TableQueries {
         if (!hasFilter(context)) {
             sendShared(context, state, () -> format.parts(content.get().iterator()));
         } else {
-            select(context, elements, content.get(), found -> send(context, format.parts(found.iterator())));
+            sendMatching(context, elements, format, content.get());
         }
+    }
+
+    /** Sends the elements that match the filter of a request. */
+    public <T> void sendMatching(
+            RoutingContext context, Elements<T> elements, ListResponses.Format<T> format, Stream<T> content) {
+        select(context, elements, content, found -> send(context, format, found));
     }
 
     public static <T> ListResponses.Format<T> format(RoutingContext context, Elements<T> elements) {
         return new ListResponses.Format<>(
-                "[",
-                "]",
-                element -> ConsulResponse.pieces(context, "", elements.json().apply(element)));
+                "[", "]", one -> ConsulResponse.pieces(context, "", elements.json.apply(one)));
     }
 
     /** Returns the elements that match the filter of a request. */
@@ -110,11 +115,10 @@ public final class TableQueries {
      */
     public void sendShared(RoutingContext context, Object state, Supplier<Iterator<Buffer>> encode) {
         StringBuilder query = new StringBuilder(context.request().path());
+        var parameters = context.request().params();
         for (String name : CONTENT_PARAMETERS) {
-            if (context.request().params().contains(name)) {
-                query.append('\n')
-                        .append(name)
-                        .append(context.request().params().getAll(name));
+            if (parameters.contains(name)) {
+                query.append('\n').append(name).append(parameters.getAll(name));
             }
         }
         send(context, SharedLists.OF_PROCESS.get(query.toString(), state, encode));
@@ -147,7 +151,11 @@ public final class TableQueries {
     }
 
     /** Sends a JSON response in parts. */
-    public void send(RoutingContext context, Iterator<Buffer> parts) {
+    public <T> void send(RoutingContext context, ListResponses.Format<T> format, Stream<T> content) {
+        send(context, format.parts(content.iterator()));
+    }
+
+    private void send(RoutingContext context, Iterator<Buffer> parts) {
         ConsulResponse.jsonHead(context);
         if (!lists.send(context, parts)) {
             ConsulResponse.error(
@@ -170,25 +178,23 @@ public final class TableQueries {
                 return;
             }
             long generation = first.version().generation();
-            waiting.await(
-                    context,
-                    indexes.isUnknown(known, topic, first)
-                            ? Math.min(UNKNOWN_INDEX_WAIT_MS, parameters.waitMs())
-                            : parameters.timeoutMs(),
-                    wake -> {
-                        ReadScope.of(ApiRequest.of(context))
-                                .recheck(() -> topic.read().get(), wake);
-                        // The response reads again, and reports a failure.
-                        return topic.subscribe()
-                                .apply(() -> topic.read().get().onComplete(list -> {
-                                    if (list.failed()
-                                            || indexes.of(topic, list.result()) > known
-                                            || list.result().version().generation() != generation) {
-                                        wake.run();
-                                    }
-                                }))::close;
-                    },
-                    changed -> respond(context, topic, known, respond));
+            long timeoutMs = indexes.isUnknown(known, topic, first)
+                    ? Math.min(UNKNOWN_INDEX_WAIT_MS, parameters.waitMs())
+                    : parameters.timeoutMs();
+
+            UnaryOperator<Runnable> subscribe = wake -> {
+                ReadScope.of(ApiRequest.of(context)).recheck(topic.read()::get, wake);
+                // The response reads again, and reports a failure.
+                Runnable listener = () -> topic.read().get().onComplete((list, failure) -> {
+                    if (failure != null
+                            || indexes.of(topic, list) > known
+                            || list.version().generation() != generation) {
+                        wake.run();
+                    }
+                });
+                return topic.subscribe().apply(listener)::close;
+            };
+            waiting.await(context, timeoutMs, subscribe, changed -> respond(context, topic, known, respond));
         });
     }
 
@@ -201,9 +207,8 @@ public final class TableQueries {
             if (!CommonParameters.accepts(context, lookup.isOutdated() ? Math.max(1, lookup.ageMs()) : 0)) {
                 throw noLeader();
             }
-            ListResponses.markIncomplete(
-                    context,
-                    (list instanceof Lookup.Found found ? DiscoveryErrors.requireListed(found) : list).incomplete());
+            Lookup.Result listed = list instanceof Lookup.Found found ? DiscoveryErrors.requireListed(found) : list;
+            ListResponses.markIncomplete(context, listed.incomplete());
             setHeaders(context, indexes.after(known, topic, list));
             respond.accept(list);
         });
