@@ -275,7 +275,8 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
     }
 
     private void setAll(long revision, List<Pair> found) {
-        Map<String, Pair> byKey = found.stream().collect(Collectors.toMap(Pair::key, pair -> pair));
+        Map<String, Pair> byKey =
+                found.stream().collect(Collectors.toMap(Pair::key, pair -> pair, (first, same) -> first));
         trackedKeys().forEach(tracked -> tracked.set(revision, byKey.get(tracked.key)));
     }
 }
