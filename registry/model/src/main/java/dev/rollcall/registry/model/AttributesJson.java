@@ -2,7 +2,6 @@ package dev.rollcall.registry.model;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.util.LinkedHashMap;
 import java.util.List;
 
 /**
@@ -18,7 +17,7 @@ final class AttributesJson {
     static JsonObject show(ServiceAttributes attributes, JsonObject json) {
         putText(json, "name", attributes.name());
         putText(json, "registeredId", attributes.id());
-        return attributes.ports().isEmpty() ? json : json.put("ports", ports(attributes));
+        return attributes.ports().isEmpty() ? json : json.put("ports", InstanceRecord.json(attributes.ports()));
     }
 
     /** Adds the fields of records and definitions, except {@code consul}. */
@@ -57,11 +56,7 @@ final class AttributesJson {
         }
         // A registration through Consul's API has the list "ports", also one by 0.2.0.
         boolean listed = attributes.ports().equals(NamedPorts.usable(json.getValue("ports")));
-        return listed ? json : json.put("namedPorts", ports(attributes));
-    }
-
-    private static JsonObject ports(ServiceAttributes attributes) {
-        return new JsonObject(new LinkedHashMap<>(attributes.ports()));
+        return listed ? json : json.put("namedPorts", InstanceRecord.json(attributes.ports()));
     }
 
     static String consulText(ServiceAttributes attributes) {
@@ -91,7 +86,8 @@ final class AttributesJson {
         return json.isEmpty() ? "" : json.encode();
     }
 
-    private static void putText(JsonObject json, String field, String text) {
+    /** Leaves out an empty text. */
+    static void putText(JsonObject json, String field, String text) {
         if (!text.isEmpty()) {
             json.put(field, text);
         }

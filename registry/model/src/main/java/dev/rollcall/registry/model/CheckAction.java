@@ -1,5 +1,9 @@
 package dev.rollcall.registry.model;
 
+import static dev.rollcall.registry.model.Validation.check;
+import static dev.rollcall.registry.model.Validation.checkCount;
+import static dev.rollcall.registry.model.Validation.checkLength;
+
 import dev.rollcall.net.Authority;
 import java.time.Duration;
 import java.util.Collections;
@@ -83,16 +87,15 @@ public sealed interface CheckAction {
 
         public Http {
             url = requireUrl(url);
-            if (!TOKEN.matcher(method).matches()) {
-                throw new InvalidServiceException("check method '" + method + "' is not valid: use GET, HEAD, POST ..");
-            }
+            check(TOKEN.matcher(method).matches(), "check method '%s' is not valid: use GET, HEAD, POST ..", method);
             method = method.toUpperCase(Locale.ROOT);
             headers = requireHeaders(headers);
-            if (body.length() > MAX_TEXT) {
-                throw new InvalidServiceException(
-                        "the body of a check is too long: use at most " + MAX_TEXT + " characters");
+            checkLength("the body of a check", body, MAX_TEXT);
+            if (url.startsWith("https://")) {
+                tls = tls == null ? CheckTls.DEFAULT : tls;
+            } else if (tls != null) {
+                throw noTls(withoutSecrets(url));
             }
-            tls = requireTls(withoutSecrets(url), url.startsWith("https://"), tls);
         }
 
         /** Creates a GET request without options. */
@@ -135,15 +138,10 @@ public sealed interface CheckAction {
         }
 
         private static Map<String, List<String>> requireHeaders(Map<String, List<String>> headers) {
-            if (headers.size() > MAX_HEADERS) {
-                throw new InvalidServiceException(
-                        headers.size() + " headers of a check are too many: use at most " + MAX_HEADERS);
-            }
+            checkCount("headers of a check", headers.size(), MAX_HEADERS);
             Map<String, List<String>> copy = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
             headers.forEach((name, values) -> {
-                if (!TOKEN.matcher(name).matches()) {
-                    throw new InvalidServiceException("check header '" + name + "' is not a valid header name");
-                }
+                check(TOKEN.matcher(name).matches(), "check header '%s' is not a valid header name", name);
                 // The message must not contain the value.
                 for (String value : values) {
                     if (value.length() > MAX_TEXT || value.chars().anyMatch(c -> (c < ' ' && c != '\t') || c == 127)) {
@@ -212,10 +210,7 @@ public sealed interface CheckAction {
         private static final int MAX_SERVICE = 512;
 
         public Grpc {
-            if (service.length() > MAX_SERVICE) {
-                throw new InvalidServiceException(
-                        "the gRPC service of a check is too long: use at most " + MAX_SERVICE + " characters");
-            }
+            checkLength("the gRPC service of a check", service, MAX_SERVICE);
         }
 
         @Override
@@ -248,16 +243,14 @@ public sealed interface CheckAction {
 
         public Command {
             args = List.copyOf(args);
-            if (args.isEmpty() || args.get(0).isBlank()) {
-                throw new InvalidServiceException("a command check needs a program and its arguments");
-            }
+            check(!args.isEmpty() && !args.get(0).isBlank(), "a command check needs a program and its arguments");
             if (args.size() > MAX_ARGS || args.stream().mapToInt(String::length).sum() > MAX_TEXT) {
                 throw new InvalidServiceException("the command of a check is too long: use at most " + MAX_ARGS
                         + " arguments and " + MAX_TEXT + " characters, or a script file");
             }
-            if (args.stream().anyMatch(arg -> arg.indexOf('\0') >= 0)) {
-                throw new InvalidServiceException("the command of a check contains a NUL character");
-            }
+            check(
+                    args.stream().noneMatch(arg -> arg.contains("\0")),
+                    "the command of a check contains a NUL character");
         }
 
         @Override
@@ -363,10 +356,8 @@ public sealed interface CheckAction {
      * @param tls null for a connection without TLS
      */
     static Grpc grpc(String target, @Nullable CheckTls tls) {
-        int slash = target.indexOf('/');
-        return slash < 0
-                ? new Grpc(HostPort.parse(withHost(target)), "", tls)
-                : new Grpc(HostPort.parse(withHost(target.substring(0, slash))), target.substring(slash + 1), tls);
+        String[] parts = target.split("/", 2);
+        return new Grpc(HostPort.parse(withHost(parts[0])), parts.length == 1 ? "" : parts[1], tls);
     }
 
     private static String withoutParameters(String url) {
@@ -387,16 +378,6 @@ public sealed interface CheckAction {
                 "check '" + (credentialsEnd < 0 ? url : "..." + url.substring(credentialsEnd))
                         + "' is not valid: use http://host:port/path, https://.., tcp://host:port, tls://host:port,"
                         + " grpc://host:port/service or grpcs://..");
-    }
-
-    private static @Nullable CheckTls requireTls(String target, boolean usesTls, @Nullable CheckTls tls) {
-        if (usesTls) {
-            return tls == null ? CheckTls.DEFAULT : tls;
-        }
-        if (tls != null) {
-            throw noTls(target);
-        }
-        return null;
     }
 
     private static InvalidServiceException noTls(String target) {

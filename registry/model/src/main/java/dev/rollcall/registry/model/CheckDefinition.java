@@ -1,5 +1,8 @@
 package dev.rollcall.registry.model;
 
+import static dev.rollcall.registry.model.Validation.checkLength;
+import static dev.rollcall.registry.model.Validation.checkRange;
+
 import java.time.Duration;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
@@ -71,18 +74,18 @@ public record CheckDefinition(
     }
 
     public CheckDefinition {
-        requireText("id", id, MAX_TEXT);
-        requireText("name", name, MAX_TEXT);
-        requireText("notes", notes, MAX_NOTES);
-        requireText("tag", tag, MAX_TAG);
+        checkLength("the id of a check", id, MAX_TEXT);
+        checkLength("the name of a check", name, MAX_TEXT);
+        checkLength("the notes of a check", notes, MAX_NOTES);
+        checkLength("the tag of a check", tag, MAX_TAG);
         if (!tag.isEmpty() && (deregisterAfter != null || initialStatus.getsTraffic())) {
             throw new InvalidServiceException(
                     "a check with a tag only sets that tag, from its first pass: remove deregister-after, heartbeat and initial-status");
         }
         requireDuration("check interval", interval, MAX_INTERVAL);
         requireDuration("check timeout", timeout, MAX_TIMEOUT);
-        requireCount("check rise", rise);
-        requireCount("check fall", fall);
+        checkRange("check rise", rise, MAX_COUNT);
+        checkRange("check fall", fall, MAX_COUNT);
         if (warnAfter < 0 || warnAfter > fall) {
             throw new InvalidServiceException("a check cannot warn after " + warnAfter
                     + " failures: use at most the number after which it is critical, " + fall);
@@ -270,23 +273,10 @@ public record CheckDefinition(
         return action.target();
     }
 
-    private static void requireText(String what, String text, int limit) {
-        if (text.length() > limit) {
-            throw new InvalidServiceException(
-                    "the " + what + " of a check is too long: use at most " + limit + " characters");
-        }
-    }
-
     private static void requireDuration(String what, Duration duration, Duration limit) {
         if (duration.compareTo(MIN_DURATION) < 0 || duration.compareTo(limit) > 0) {
             throw new InvalidServiceException(
                     what + " of " + duration.toMillis() + "ms is out of range: use 10ms to " + limit.toHours() + "h");
-        }
-    }
-
-    private static void requireCount(String what, int count) {
-        if (count < 1 || count > MAX_COUNT) {
-            throw new InvalidServiceException(what + " " + count + " is out of range: use 1 to " + MAX_COUNT);
         }
     }
 

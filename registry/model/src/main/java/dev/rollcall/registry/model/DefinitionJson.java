@@ -120,14 +120,12 @@ public final class DefinitionJson {
             return encode(STORED_FIXED_STATUS);
         }
         CheckTls tls = action.tls();
-        return tls == null
-                ? json
-                : json.put(
-                        "tls",
-                        new JsonObject()
-                                .put("caFile", tls.caFile())
-                                .put("verify", tls.verify())
-                                .put("serverName", tls.serverName()));
+        if (tls != null) {
+            json.put(
+                    "tls",
+                    JsonObject.of("caFile", tls.caFile(), "verify", tls.verify(), "serverName", tls.serverName()));
+        }
+        return json;
     }
 
     private static CheckAction decodeAction(JsonReader check) {
@@ -143,9 +141,8 @@ public final class DefinitionJson {
         return switch (type) {
             case HTTP -> {
                 Map<String, List<String>> headers = new LinkedHashMap<>();
-                json.object("headers")
-                        .fieldNames()
-                        .forEach(name -> headers.put(name, json.child("headers").texts(name)));
+                JsonReader given = json.child("headers");
+                given.source().fieldNames().forEach(name -> headers.put(name, given.texts(name)));
                 yield new CheckAction.Http(
                         json.text("url"),
                         json.text("method"),

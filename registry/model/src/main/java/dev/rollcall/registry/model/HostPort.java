@@ -1,5 +1,7 @@
 package dev.rollcall.registry.model;
 
+import static dev.rollcall.registry.model.Validation.checkRange;
+
 import dev.rollcall.net.Authority;
 import dev.rollcall.net.text.HostNames;
 import io.netty.util.NetUtil;
@@ -63,11 +65,8 @@ public record HostPort(String host, int port) {
                 : Optional.empty();
     }
 
-    static int requirePort(String what, int port) {
-        if (port < 1 || port > 65535) {
-            throw new InvalidServiceException(what + " " + port + " is out of range: use 1 to 65535");
-        }
-        return port;
+    static void requirePort(String what, int port) {
+        checkRange(what, port, 65_535);
     }
 
     /** Returns {@code host:port}, with brackets around an IPv6 address. */

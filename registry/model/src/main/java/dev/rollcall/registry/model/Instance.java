@@ -94,9 +94,8 @@ public record Instance(
 
     /** Returns the name of the service as registered. {@link #service} is its label. */
     public String registeredName() {
-        return details.attributes().name().isEmpty()
-                ? service
-                : details.attributes().name();
+        String name = details.attributes().name();
+        return name.isEmpty() ? service : name;
     }
 
     /** Returns the id as registered, which need not be unique among agents. {@link #id} is its label. */
@@ -116,14 +115,12 @@ public record Instance(
 
     /** Returns the instance with other details. */
     public Instance withDetails(InstanceDetails newDetails) {
-        return new Instance(
-                service, id, address, port, status, zone, tags, meta, weight, ttlSeconds, agent, newDetails);
+        return toBuilder().details(newDetails).build();
     }
 
     /** Returns the instance with another status. */
     public Instance withStatus(Status newStatus) {
-        return new Instance(
-                service, id, address, port, newStatus, zone, tags, meta, weight, ttlSeconds, agent, details);
+        return toBuilder().status(newStatus).build();
     }
 
     /** Returns the address, with the port if there is one. */

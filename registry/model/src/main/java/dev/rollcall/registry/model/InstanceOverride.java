@@ -1,5 +1,7 @@
 package dev.rollcall.registry.model;
 
+import static dev.rollcall.registry.model.Validation.checkLength;
+
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
@@ -80,9 +82,7 @@ public record InstanceOverride(Map<Part, Origin> parts, int weight, List<String>
 
     /** @throws InvalidServiceException if a reason is too long */
     public static void requireReason(String reason) {
-        if (reason.length() > MAX_REASON) {
-            throw new InvalidServiceException("the reason is too long: use at most " + MAX_REASON + " characters");
-        }
+        checkLength("the reason", reason, MAX_REASON);
     }
 
     /** Returns the maintenance mode alone. */
@@ -105,12 +105,9 @@ public record InstanceOverride(Map<Part, Origin> parts, int weight, List<String>
         Map<Part, Origin> merged = new HashMap<>(parts);
         merged.keySet().removeAll(ended);
         merged.putAll(set.parts);
-        return merged.isEmpty()
-                ? NONE
-                : new InstanceOverride(
-                        merged,
-                        set.parts.containsKey(Part.WEIGHT) ? set.weight : weight,
-                        set.parts.containsKey(Part.TAGS) ? set.tags : tags);
+        int newWeight = set.parts.containsKey(Part.WEIGHT) ? set.weight : weight;
+        List<String> newTags = set.parts.containsKey(Part.TAGS) ? set.tags : tags;
+        return merged.isEmpty() ? NONE : new InstanceOverride(merged, newWeight, newTags);
     }
 
     /** Returns the parts that have not ended at a time. */

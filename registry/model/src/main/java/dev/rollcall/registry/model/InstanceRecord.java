@@ -2,6 +2,7 @@ package dev.rollcall.registry.model;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
@@ -37,22 +38,16 @@ public final class InstanceRecord {
         JsonObject agent = new JsonObject()
                 .put("id", instance.agent().id())
                 .put("epoch", instance.agent().epoch());
-        if (!details.agentAddress().isEmpty()) {
-            agent.put("address", details.agentAddress());
-        }
+        AttributesJson.putText(agent, "address", details.agentAddress());
         JsonObject record = publicView(instance)
                 .put("weight", instance.weight())
                 .put("ttl", instance.ttlSeconds())
                 .put("agent", agent);
-        if (!details.reason().isEmpty()) {
-            record.put("reason", details.reason());
-        }
+        AttributesJson.putText(record, "reason", details.reason());
         if (!details.checks().isEmpty()) {
-            record.put(
-                    "checks",
-                    new JsonArray(details.checks().stream()
-                            .map(InstanceRecord::encodeCheck)
-                            .toList()));
+            JsonArray checks = new JsonArray();
+            details.checks().forEach(check -> checks.add(encodeCheck(check)));
+            record.put("checks", checks);
         }
         InstanceUsers users = details.users();
         if (!users.equals(InstanceUsers.NONE)) {
@@ -112,17 +107,13 @@ public final class InstanceRecord {
 
     /** Encodes the value of the endpoint key. */
     public static JsonObject encodeEndpoint(Instance instance) {
-        return new JsonObject()
-                .put("Op", 0)
-                .put("Addr", instance.hostPort())
-                .put(
-                        "Metadata",
-                        new JsonObject()
-                                .put("id", instance.id())
-                                .put("zone", instance.zone())
-                                .put("weight", instance.effectiveWeight())
-                                .put("tags", new JsonArray(instance.tags()))
-                                .put("meta", json(instance.meta())));
+        JsonObject metadata = new JsonObject()
+                .put("id", instance.id())
+                .put("zone", instance.zone())
+                .put("weight", instance.effectiveWeight())
+                .put("tags", new JsonArray(instance.tags()))
+                .put("meta", json(instance.meta()));
+        return JsonObject.of("Op", 0, "Addr", instance.hostPort(), "Metadata", metadata);
     }
 
     /** Like {@link #decode}, but returns null for an invalid record. The endpoint table logs those. */
@@ -160,9 +151,7 @@ public final class InstanceRecord {
         return instance;
     }
 
-    static JsonObject json(Map<String, String> meta) {
-        JsonObject json = new JsonObject();
-        meta.forEach(json::put);
-        return json;
+    static JsonObject json(Map<String, ?> pairs) {
+        return new JsonObject(new LinkedHashMap<>(pairs));
     }
 }

@@ -1,5 +1,7 @@
 package dev.rollcall.registry.model;
 
+import static dev.rollcall.registry.model.Validation.check;
+
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;
@@ -30,9 +32,7 @@ public final class NamedPorts {
     public static int defaultOfFlag(List<String> values) {
         List<String> plain =
                 values.stream().filter(value -> !value.contains("=")).toList();
-        if (plain.size() > 1) {
-            throw new InvalidServiceException("only one port can be the default: name the others, as in grpc=9090");
-        }
+        check(plain.size() <= 1, "only one port can be the default: name the others, as in grpc=9090");
         return plain.isEmpty() ? ofFlag(values).values().stream().findFirst().orElse(0) : number(plain.get(0));
     }
 
@@ -62,13 +62,10 @@ public final class NamedPorts {
                     + "' is not valid: use 1 to 63 letters, digits and inner hyphens, starting with a letter");
         }
         HostPort.requirePort("the " + name + " port", number);
+        check(!ports.containsKey(name), "the port '%s' is named twice: give each port its own name", name);
+        check(ports.size() < MAX, "too many named ports: use at most " + MAX);
         Map<String, Integer> more = new LinkedHashMap<>(ports);
-        if (more.put(name, number) != null) {
-            throw new InvalidServiceException("the port '" + name + "' is named twice: give each port its own name");
-        }
-        if (more.size() > MAX) {
-            throw new InvalidServiceException("too many named ports: use at most " + MAX);
-        }
+        more.put(name, number);
         return SmallMap.copyOf(more);
     }
 

@@ -1,5 +1,7 @@
 package dev.rollcall.registry.model;
 
+import static dev.rollcall.registry.model.Validation.check;
+
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.Collections;
@@ -33,6 +35,7 @@ public record NodeState(
     /** Maximum number of checks, without {@link #MAINTENANCE}. */
     public static final int MAX_CHECKS = 32;
 
+    private static final String UUID_PATTERN = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
     private static final int MAX_PAIRS = 64;
     private static final int MAX_PAIR_BYTES = 16 << 10;
     private static final int MAX_ID_BYTES = 256;
@@ -59,9 +62,7 @@ public record NodeState(
     /** @throws InvalidServiceException if a limit is exceeded */
     public NodeState {
         id = id.toLowerCase(Locale.ROOT);
-        if (!id.isEmpty() && !id.matches("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")) {
-            throw new InvalidServiceException("Bad node ID: use a UUID, or leave it out");
-        }
+        check(id.isEmpty() || id.matches(UUID_PATTERN), "Bad node ID: use a UUID, or leave it out");
         meta = pairs("Node metadata", meta);
         taggedAddresses = pairs("Tagged addresses", taggedAddresses);
         if (checks.stream().filter(check -> !check.isMaintenance()).count() > MAX_CHECKS
@@ -75,9 +76,7 @@ public record NodeState(
         if (pairs.isEmpty()) {
             return Map.of();
         }
-        if (pairs.size() > MAX_PAIRS) {
-            throw new InvalidServiceException(what + " cannot contain more than " + MAX_PAIRS + " key/value pairs");
-        }
+        check(pairs.size() <= MAX_PAIRS, "%s cannot contain more than " + MAX_PAIRS + " key/value pairs", what);
         long bytes = pairs.entrySet().stream()
                 .mapToLong(pair -> JsonSize.of(pair.getKey()) + JsonSize.of(pair.getValue()))
                 .sum();

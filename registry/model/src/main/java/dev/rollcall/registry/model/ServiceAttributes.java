@@ -68,14 +68,7 @@ public record ServiceAttributes(
     public ServiceAttributes mapTexts(UnaryOperator<String> change) {
         return equals(NONE)
                 ? NONE
-                : new ServiceAttributes(
-                        change.apply(name),
-                        change.apply(id),
-                        weights,
-                        addressInherited,
-                        change.apply(consulExtension),
-                        ports,
-                        checkTags);
+                : withNames(change.apply(name), change.apply(id)).withConsulExtension(change.apply(consulExtension));
     }
 
     /** Drops the name unless the label derives from it. Only the key of a record is proof of its service. */

@@ -1,5 +1,7 @@
 package dev.rollcall.registry.model;
 
+import static dev.rollcall.registry.model.Validation.check;
+
 import dev.rollcall.net.text.Labels;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,9 +76,9 @@ public record ServiceDefinition(
                 throw new InvalidServiceException("a check decides the tag '" + tag + "': remove it from the tags");
             }
         }
-        tags.forEach(tag -> requireFilled("tag", tag));
+        check(!tags.contains(""), "a tag must not be empty");
         tags = List.copyOf(tags);
-        meta.keySet().forEach(key -> requireFilled("metadata key", key));
+        check(!meta.containsKey(""), "a metadata key must not be empty");
         meta = SmallMap.copyOf(meta);
         if (ttlSeconds < MIN_TTL_SECONDS || ttlSeconds > MAX_TTL_SECONDS) {
             throw new InvalidServiceException(
@@ -275,16 +277,7 @@ public record ServiceDefinition(
     private static String defaultId(String name, String address, int port) {
         String host = address.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "-");
         String id = name + "-" + host + "-" + port;
-        if (id.length() > DnsLabel.MAX_LENGTH) {
-            id = id.substring(0, DnsLabel.MAX_LENGTH);
-        }
-        return id.replaceAll("-+$", "");
-    }
-
-    private static void requireFilled(String what, String text) {
-        if (text.isEmpty()) {
-            throw new InvalidServiceException("a " + what + " must not be empty");
-        }
+        return id.substring(0, Math.min(id.length(), DnsLabel.MAX_LENGTH)).replaceAll("-+$", "");
     }
 
     /** Builds a definition; {@link #build} validates it. */

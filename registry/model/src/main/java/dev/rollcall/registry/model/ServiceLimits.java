@@ -1,5 +1,8 @@
 package dev.rollcall.registry.model;
 
+import static dev.rollcall.registry.model.Validation.checkCount;
+import static dev.rollcall.registry.model.Validation.checkLength;
+
 import java.util.List;
 import java.util.Map;
 
@@ -23,13 +26,13 @@ final class ServiceLimits {
 
     static void require(
             String zone, int weight, List<String> tags, Map<String, String> meta, ServiceAttributes attributes) {
-        requireLength("zone", zone, MAX_TEXT);
+        checkLength("zone", zone, MAX_TEXT);
         if (weight < 1 || weight > MAX_WEIGHT) {
             throw new InvalidServiceException(
                     "weight " + weight + " is out of range: use 1 to 65535 (to stop traffic, drain the service)");
         }
-        requireAtMost("tags", tags.size(), MAX_TAGS);
-        requireAtMost("metadata pairs", meta.size(), MAX_META);
+        checkCount("tags", tags.size(), MAX_TAGS);
+        checkCount("metadata pairs", meta.size(), MAX_META);
         if (!fitTogether(tags, meta)) {
             throw new InvalidServiceException("tags and metadata have " + characters(tags, meta)
                     + " characters: use at most " + MAX_TAG_AND_META_CHARACTERS + " together");
@@ -58,8 +61,8 @@ final class ServiceLimits {
     /** Limits each pair of a definition as Consul does. Programs that write records themselves are bound only by the sum. */
     static void requireShortPairs(Map<String, String> meta) {
         meta.forEach((key, value) -> {
-            requireLength("metadata key", key, MAX_TEXT);
-            requireLength("metadata value of " + key, value, MAX_TEXT);
+            checkLength("metadata key", key, MAX_TEXT);
+            checkLength("metadata value of " + key, value, MAX_TEXT);
         });
     }
 
@@ -75,32 +78,18 @@ final class ServiceLimits {
     }
 
     static void require(InstanceDetails details) {
-        requireLength("reason", details.reason(), MAX_DETAIL_CHARACTERS);
-        requireChecks(
-                details.checks().size(),
-                details.checks().stream()
-                        .mapToLong(check ->
-                                JsonSize.of(check.id()) + JsonSize.of(check.name()) + JsonSize.of(check.type()))
-                        .sum());
+        checkLength("reason", details.reason(), MAX_DETAIL_CHARACTERS);
+        long bytes = details.checks().stream()
+                .mapToLong(check -> JsonSize.of(check.id()) + JsonSize.of(check.name()) + JsonSize.of(check.type()))
+                .sum();
+        requireChecks(details.checks().size(), bytes);
     }
 
     private static void requireChecks(int count, long bytes) {
-        requireAtMost("checks", count, ServiceDefinition.MAX_CHECKS);
+        checkCount("checks", count, ServiceDefinition.MAX_CHECKS);
         if (bytes > MAX_CHECK_BYTES) {
             throw new InvalidServiceException("the ids and names of the checks have " + bytes + " bytes: use at most "
                     + MAX_CHECK_BYTES + " together");
-        }
-    }
-
-    private static void requireLength(String what, String text, int limit) {
-        if (text.length() > limit) {
-            throw new InvalidServiceException(what + " is too long: use at most " + limit + " characters");
-        }
-    }
-
-    private static void requireAtMost(String what, int count, int limit) {
-        if (count > limit) {
-            throw new InvalidServiceException(count + " " + what + " are too many: use at most " + limit);
         }
     }
 }

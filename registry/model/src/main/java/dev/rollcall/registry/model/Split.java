@@ -1,5 +1,7 @@
 package dev.rollcall.registry.model;
 
+import static dev.rollcall.registry.model.Validation.check;
+
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
 import java.util.Collections;
@@ -26,9 +28,7 @@ public record Split(Map<String, Integer> percents) {
     private static final int MAX_TAG_LENGTH = 255;
 
     public Split {
-        if (percents.size() > MAX_PARTS) {
-            throw new InvalidServiceException("the split has " + percents.size() + " tags: use at most " + MAX_PARTS);
-        }
+        check(percents.size() <= MAX_PARTS, "the split has %s tags: use at most " + MAX_PARTS, percents.size());
         Set<String> seen = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         percents.forEach((tag, percent) -> {
             if (tag.isEmpty() || tag.length() > MAX_TAG_LENGTH) {
@@ -42,9 +42,7 @@ public record Split(Map<String, Integer> percents) {
                 throw new InvalidServiceException("the tag " + Json.encode(tag) + " is named twice: give it one share");
             }
         });
-        if (sum(percents) > 100) {
-            throw new InvalidServiceException("the shares add up to " + sum(percents) + " %: use at most 100 together");
-        }
+        check(sum(percents) <= 100, "the shares add up to %s %: use at most 100 together", sum(percents));
         percents = Collections.unmodifiableMap(new TreeMap<>(percents));
     }
 

@@ -1,5 +1,7 @@
 package dev.rollcall.registry.model;
 
+import static dev.rollcall.registry.model.Validation.check;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -13,6 +15,8 @@ public record StatusCodes(List<Range> ranges) {
 
     private static final Pattern RANGE = Pattern.compile("([1-5]\\d\\d)(?:-([1-5]\\d\\d))?");
     private static final int MAX_RANGES = 32;
+    private static final String INVALID =
+            "check status '%s' is not valid: use codes and ranges such as 200, 200-299 or 200,204";
 
     /** Codes from {@code first} to {@code last}, both included. */
     public record Range(int first, int last) {}
@@ -26,22 +30,13 @@ public record StatusCodes(List<Range> ranges) {
         List<Range> ranges = new ArrayList<>();
         for (String part : text.split(",", MAX_RANGES)) {
             Matcher range = RANGE.matcher(part.strip());
-            if (!range.matches()) {
-                throw invalid(text);
-            }
+            check(range.matches(), INVALID, text);
             int first = Integer.parseInt(range.group(1));
             int last = range.group(2) == null ? first : Integer.parseInt(range.group(2));
-            if (last < first) {
-                throw invalid(text);
-            }
+            check(first <= last, INVALID, text);
             ranges.add(new Range(first, last));
         }
         return new StatusCodes(ranges);
-    }
-
-    private static InvalidServiceException invalid(String text) {
-        return new InvalidServiceException(
-                "check status '" + text + "' is not valid: use codes and ranges such as 200, 200-299 or 200,204");
     }
 
     public boolean contains(int code) {

@@ -1,5 +1,7 @@
 package dev.rollcall.registry.model;
 
+import static dev.rollcall.registry.model.Validation.check;
+
 import dev.rollcall.net.text.Labels;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.QueryStringEncoder;
@@ -90,14 +92,13 @@ public record Target(String service, List<String> tags, List<String> zones, List
     }
 
     private static Map<String, List<String>> parameters(String query) {
-        Map<String, List<String>> parameters;
         try {
-            parameters = new QueryStringDecoder(query).parameters();
+            Map<String, List<String>> parameters = new QueryStringDecoder(query).parameters();
+            new JsonReader(new JsonObject(new HashMap<>(parameters))).allowOnly(PARAMETERS);
+            return parameters;
         } catch (IllegalArgumentException malformed) {
             throw new InvalidServiceException("the target has an invalid escape sequence: write % as %25");
         }
-        new JsonReader(new JsonObject(new HashMap<>(parameters))).allowOnly(PARAMETERS);
-        return parameters;
     }
 
     /**
@@ -109,9 +110,7 @@ public record Target(String service, List<String> tags, List<String> zones, List
     public Target with(Function<String, List<String>> values) {
         String chosen = port;
         for (String name : values.apply("port")) {
-            if (!chosen.isEmpty() && !chosen.equalsIgnoreCase(name)) {
-                throw new InvalidServiceException("the target names two ports: choose one");
-            }
+            check(chosen.isEmpty() || chosen.equalsIgnoreCase(name), "the target names two ports: choose one");
             chosen = name;
         }
         return new Target(

@@ -38,10 +38,8 @@ final class Traffic {
         double[] shares = new double[used.size()];
         for (int i = 0; i < shares.length; i++) {
             String part = split.partOf(used.get(i));
-            shares[i] = split.percentOf(part)
-                    / percents
-                    * weightOf(used.get(i))
-                    / Objects.requireNonNull(partWeights.get(part));
+            long partWeight = Objects.requireNonNull(partWeights.get(part));
+            shares[i] = split.percentOf(part) / percents * weightOf(used.get(i)) / partWeight;
         }
         return weighted(used, shares);
     }
@@ -53,13 +51,12 @@ final class Traffic {
         List<Instance> weighted = new ArrayList<>(shares.length);
         for (int i = 0; i < shares.length; i++) {
             InstanceDetails details = endpoints.get(i).details();
-            ServiceAttributes attributes = details.attributes();
+            if (details.attributes().weights() != null) {
+                details = details.withAttributes(details.attributes().withWeights(null));
+            }
             weighted.add(endpoints.get(i).toBuilder()
                     .weight((int) Math.max(1, Math.round(shares[i] * total)))
-                    .details(
-                            attributes.weights() == null
-                                    ? details
-                                    : details.withAttributes(attributes.withWeights(null)))
+                    .details(details)
                     .build());
         }
         return List.copyOf(weighted);
