@@ -13,7 +13,6 @@ import io.vertx.core.http.HttpVersion;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.ConnectOptions;
 import io.vertx.core.net.NetClient;
-import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
 import java.util.List;
@@ -38,13 +37,12 @@ final class CheckConnections {
     /** One client for each protocol. */
     private record Clients(HttpClientAgent http2, NetClient tcp) {
         private static Clients create(EventLoopExecutor loop) {
+            HttpClientOptions options = new HttpClientOptions()
+                    .setProtocolVersion(HttpVersion.HTTP_2)
+                    .setUseAlpn(true)
+                    .setHttp2ClearTextUpgrade(false);
             return new Clients(
-                    loop.vertx()
-                            .createHttpClient(new HttpClientOptions()
-                                    .setProtocolVersion(HttpVersion.HTTP_2)
-                                    .setUseAlpn(true)
-                                    .setHttp2ClearTextUpgrade(false)),
-                    loop.vertx().createNetClient(new NetClientOptions()));
+                    loop.vertx().createHttpClient(options), loop.vertx().createNetClient());
         }
 
         private void close() {
@@ -100,12 +98,9 @@ final class CheckConnections {
         if (tls != null) {
             options.setSslOptions(tls.copy().setUseAlpn(true));
         }
-        return use(
-                target,
-                address -> clients(tls).http2().connect(new HttpConnectOptions(options).setServer(address)),
-                HttpClientConnection::close,
-                timeoutMs,
-                exchange);
+        Function<SocketAddress, Future<HttpClientConnection>> connect =
+                address -> clients(tls).http2().connect(new HttpConnectOptions(options).setServer(address));
+        return use(target, connect, HttpClientConnection::close, timeoutMs, exchange);
     }
 
     /** Opens a TCP connection, and closes it after the exchange or the timeout. */
@@ -123,12 +118,9 @@ final class CheckConnections {
                 options.setSniServerName(target.host());
             }
         }
-        return use(
-                target,
-                address -> clients(tls).tcp().connect(new ConnectOptions(options).setRemoteAddress(address)),
-                NetSocket::close,
-                timeoutMs,
-                exchange);
+        Function<SocketAddress, Future<NetSocket>> connect =
+                address -> clients(tls).tcp().connect(new ConnectOptions(options).setRemoteAddress(address));
+        return use(target, connect, NetSocket::close, timeoutMs, exchange);
     }
 
     private <C, T> Future<T> use(
@@ -139,20 +131,17 @@ final class CheckConnections {
             Function<C, Future<T>> exchange) {
         Promise<Void> finished = Promise.promise();
         // The clients throw on some invalid targets; compose turns the exception into a failed future.
-        Future<T> result = Future.fromCompletionStage(new ConnectionRace<>(
-                                loop,
-                                target.addresses(),
-                                address -> Future.succeededFuture(address)
-                                        .compose(connect)
-                                        .toCompletionStage(),
-                                close,
-                                failure -> TlsFailures.reason(failure) != null)
-                        .run())
-                .compose(connection -> {
-                    // Set first, because a connection opened after the timeout is closed immediately.
-                    finished.future().onComplete(ignored -> close.accept(connection));
-                    return exchange.apply(connection);
-                });
+        var race = new ConnectionRace<>(
+                loop,
+                target.addresses(),
+                address -> Future.succeededFuture(address).compose(connect).toCompletionStage(),
+                close,
+                failure -> TlsFailures.reason(failure) != null);
+        Future<T> result = Future.fromCompletionStage(race.run()).compose(connection -> {
+            // Set first, because a connection opened after the timeout is closed immediately.
+            finished.future().onComplete(ignored -> close.accept(connection));
+            return exchange.apply(connection);
+        });
         return StallAwareTimeout.of(loop, timeoutMs, result).onComplete(ignored -> finished.tryComplete());
     }
 

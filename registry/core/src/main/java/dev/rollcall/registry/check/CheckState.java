@@ -31,10 +31,8 @@ public record CheckState(Status status, int consecutive, int rise, int fall) {
         return switch (status) {
             case STARTING -> passed ? with(healthy, 0) : this;
             case CRITICAL -> {
-                if (!passed) {
-                    yield with(Status.CRITICAL, 0);
-                }
-                yield consecutive + 1 >= rise ? with(healthy, 0) : with(Status.CRITICAL, consecutive + 1);
+                int passes = passed ? consecutive + 1 : 0;
+                yield passed && passes >= rise ? with(healthy, 0) : with(Status.CRITICAL, passes);
             }
             case PASSING, WARNING -> {
                 if (passed) {

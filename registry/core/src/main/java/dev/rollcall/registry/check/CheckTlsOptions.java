@@ -30,12 +30,9 @@ final class CheckTlsOptions {
     CheckTlsOptions(Vertx vertx, CheckTls tls) {
         this.vertx = vertx;
         this.tls = tls;
-        this.options = new ClientSSLOptions();
-        if (tls.verify()) {
-            options.setHostnameVerificationAlgorithm("HTTPS");
-        } else {
-            options.setTrustAll(true).setHostnameVerificationAlgorithm("");
-        }
+        this.options = new ClientSSLOptions()
+                .setTrustAll(!tls.verify())
+                .setHostnameVerificationAlgorithm(tls.verify() ? "HTTPS" : "");
     }
 
     /** Returns the TLS options for the next probe. Fails only if the CA file has never been valid. */

@@ -29,9 +29,8 @@ final class HealthCheck {
 
     private final EventLoopExecutor loop;
     private final Probes probes;
-    private final Runnable onStatus;
+    private final HealthChecks owner;
     private final Set<String> loggedReasons = new HashSet<>();
-    private String instance;
     private CheckDefinition definition;
     private ResultSource source;
     private CheckState state;
@@ -57,24 +56,13 @@ final class HealthCheck {
     /** Whether the action has changed since the last result. */
     private boolean redefined;
 
-    /**
-     * @param instance service and id of the checked instance, for log lines
-     * @param initial status before the first result
-     * @param onStatus runs on the loop after the first conclusive result and after each status change
-     */
-    HealthCheck(
-            EventLoopExecutor loop,
-            Probes probes,
-            String instance,
-            CheckDefinition definition,
-            Status initial,
-            Runnable onStatus) {
-        this.loop = loop;
+    /** @param initial status before the first result */
+    HealthCheck(HealthChecks owner, CheckDefinition definition, Status initial) {
+        this.owner = owner;
+        this.loop = owner.loop;
+        this.probes = owner.probes;
         this.since = Instant.ofEpochMilli(loop.currentTimeMillis());
-        this.probes = probes;
-        this.instance = instance;
         this.definition = definition;
-        this.onStatus = onStatus;
         this.state = CheckState.initial(definition.rise(), definition.fall()).with(initial);
         this.source = sourceOf(definition);
         this.reason = source instanceof ReportTimer ? NO_REPORT : "";
@@ -108,7 +96,7 @@ final class HealthCheck {
             } else if (reason.isEmpty()) {
                 reason = "no result yet";
             }
-            onStatus.run();
+            owner.onStatus.run();
         }
     }
 
@@ -129,19 +117,19 @@ final class HealthCheck {
     }
 
     /** Changes the definition of a running check; the status stays until the next results. */
-    void change(String newInstance, CheckDefinition newDefinition) {
-        instance = newInstance;
+    void change(CheckDefinition newDefinition) {
         CheckDefinition before = definition;
         definition = newDefinition;
-        if (last != null && source instanceof ProbeSchedule && !before.action().equals(newDefinition.action())) {
+        boolean otherAction = !before.action().equals(newDefinition.action());
+        if (last != null && source instanceof ProbeSchedule && otherAction) {
             redefined = true;
             reason = "not checked yet";
         }
-        if (!before.action().equals(newDefinition.action()) || !before.notes().equals(newDefinition.notes())) {
+        if (otherAction || !before.notes().equals(newDefinition.notes())) {
             passingOutput = "";
         }
         state = state.withThresholds(newDefinition.rise(), newDefinition.fall());
-        if (!before.action().equals(newDefinition.action())
+        if (otherAction
                 || !before.interval().equals(newDefinition.interval())
                 || !before.timeout().equals(newDefinition.timeout())) {
             source.stop();
@@ -159,7 +147,7 @@ final class HealthCheck {
      */
     void report(Status status, String text) {
         if (!(source instanceof ReportTimer timer)) {
-            throw new InvalidServiceException("check " + id() + " of " + instance + " is run by the agent ("
+            throw new InvalidServiceException("check " + id() + " of " + owner.instance + " is run by the agent ("
                     + definition.type().text() + "): only ttl checks accept reports");
         }
         CheckResult result = new CheckResult(outcomeOf(status), text);
@@ -296,25 +284,16 @@ final class HealthCheck {
     CheckSummary summary(boolean withTarget) {
         String name =
                 definition.name().isEmpty() && withTarget ? definition.action().publicTarget() : definition.name();
-        return new CheckSummary(
-                definition.id(),
-                PlainText.escape(name),
-                definition.type().text(),
-                status(),
-                withTarget ? passingOutput : "");
+        String output = withTarget ? passingOutput : "";
+        return new CheckSummary(id(), PlainText.escape(name), definition.type().text(), status(), output);
     }
 
     /** @param withOutput false to conceal notes and output */
     NodeState.Check ofNode(boolean withOutput) {
         CheckSummary summary = summary(withOutput);
         String output = status() == Status.PASSING ? passingOutput : reason;
-        return new NodeState.Check(
-                id(),
-                summary.name(),
-                summary.type(),
-                status(),
-                withOutput ? CheckResult.escapeLines(definition.notes()) : "",
-                withOutput ? output : "");
+        String notes = withOutput ? CheckResult.escapeLines(definition.notes()) : "";
+        return new NodeState.Check(id(), summary.name(), summary.type(), status(), notes, withOutput ? output : "");
     }
 
     private void handleResult(CheckResult result) {
@@ -323,7 +302,7 @@ final class HealthCheck {
             probes.problems().inconclusive(this, result.summary());
             if (last == null && reason.isEmpty()) {
                 reason = result.summary();
-                onStatus.run();
+                owner.onStatus.run();
             }
             return;
         }
@@ -361,7 +340,7 @@ final class HealthCheck {
             LOG.info("{} {} for the tag {}: {}", this, verdict, PlainText.escape(definition.tag()), result.summary());
         }
         if (changed) {
-            onStatus.run();
+            owner.onStatus.run();
         }
     }
 
@@ -400,6 +379,6 @@ final class HealthCheck {
     /** Returns a description for log lines. */
     @Override
     public String toString() {
-        return "check " + definition.action().publicTarget() + " of " + instance;
+        return "check " + definition.action().publicTarget() + " of " + owner.instance;
     }
 }

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
@@ -31,11 +32,14 @@ public final class HealthChecks {
     private static final List<Status> WORST_FIRST =
             List.of(Status.CRITICAL, Status.STARTING, Status.WARNING, Status.PASSING);
 
-    private final EventLoopExecutor loop;
-    private final Probes probes;
-    private final Runnable onStatus;
+    final EventLoopExecutor loop;
+    final Probes probes;
+    final Runnable onStatus;
+
+    /** Service and id of the checked instance, for log lines. */
+    String instance = "";
+
     private List<HealthCheck> checks = List.of();
-    private String instance = "";
     private boolean started;
 
     /**
@@ -90,7 +94,7 @@ public final class HealthChecks {
                 boolean keeps = healthy && keepTraffic.contains(initial) && !definition.setsTag();
                 after.add(create(definition, keeps ? Status.PASSING : initial));
             } else {
-                running.change(newInstance, definition);
+                running.change(definition);
                 after.add(running);
             }
         }
@@ -141,7 +145,7 @@ public final class HealthChecks {
     }
 
     private HealthCheck create(CheckDefinition definition, Status initial) {
-        HealthCheck check = new HealthCheck(loop, probes, instance, definition, initial, onStatus);
+        HealthCheck check = new HealthCheck(this, definition, initial);
         if (started) {
             check.start();
         }
@@ -285,15 +289,16 @@ public final class HealthChecks {
 
     /** Returns why the status is not passing; empty if it is. Changes only with the status and the first results. */
     public String reason() {
+        return cause().map(HealthCheck::reason).orElse("");
+    }
+
+    /** Returns the first check that explains why the status is not passing. */
+    private Optional<HealthCheck> cause() {
         Status worst = status();
-        return worst == Status.PASSING
-                ? ""
-                : ofStatus()
-                        .filter(check -> check.status() == worst)
-                        .map(HealthCheck::reason)
-                        .filter(reason -> !reason.isEmpty())
-                        .findFirst()
-                        .orElse("");
+        return ofStatus()
+                .filter(check -> worst != Status.PASSING && check.status() == worst)
+                .filter(check -> !check.reason().isEmpty())
+                .findFirst();
     }
 
     /** Returns the status of each check for the instance record. Clients judge by these, so checks with a tag are left out. */
@@ -310,14 +315,8 @@ public final class HealthChecks {
     /** Like {@link #reason}, but without the target and the output. */
     @API(status = API.Status.INTERNAL)
     public String reasonWithoutOutput() {
-        Status worst = status();
-        return ofStatus()
-                .filter(check -> worst != Status.PASSING
-                        && check.status() == worst
-                        && !check.reason().isEmpty())
-                .map(check -> "the " + check.summary(false).type() + " check "
-                        + (worst == Status.WARNING ? "warns" : "does not pass"))
-                .findFirst()
+        String verdict = status() == Status.WARNING ? "warns" : "does not pass";
+        return cause().map(check -> "the " + check.definition().type().text() + " check " + verdict)
                 .orElse("");
     }
 

@@ -90,11 +90,9 @@ public final class ProbeProblems {
 
     private void update() {
         Current before = current;
+        Instant since = before == null ? Instant.now() : before.since();
         current = affected.isEmpty()
                 ? null
-                : new Current(
-                        before == null ? Instant.now() : before.since(),
-                        affected.values().iterator().next(),
-                        affected.size());
+                : new Current(since, affected.values().iterator().next(), affected.size());
     }
 }

@@ -13,13 +13,9 @@ final class TlsFailures {
 
     /** Returns one line; null if this is not a TLS failure or its own message is sufficient. */
     static @Nullable String reason(Throwable failure) {
-        String reason = null;
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            // The innermost cause is the most specific.
-            String specific = specificReason(cause);
-            reason = specific != null ? specific : reason;
-        }
-        return reason;
+        // The innermost cause is the most specific.
+        String inner = failure.getCause() == null ? null : reason(failure.getCause());
+        return inner != null ? inner : specificReason(failure);
     }
 
     private static @Nullable String specificReason(Throwable cause) {

@@ -145,7 +145,7 @@ public final class EndpointTable implements Lookup {
 
     /** Returns an estimate of the memory of all instances. */
     public long heapBytes() {
-        return model.bytes();
+        return model.usage().bytes();
     }
 
     /** Returns how often a record was ignored, because it is invalid or exceeds the limits of a registration. */
@@ -276,7 +276,7 @@ public final class EndpointTable implements Lookup {
 
     /** Returns the number of stored instances of up to 8 KiB. Thread-safe. */
     public int ordinaryInstances() {
-        return model.ordinaryInstances();
+        return model.usage().ordinaryInstances();
     }
 
     /** Whether the table is nearly full, and a larger service would give way to this one. Thread-safe. */
@@ -287,7 +287,7 @@ public final class EndpointTable implements Lookup {
 
     /** Returns the memory of the {@link #ordinaryInstances}. Thread-safe. */
     public long ordinaryBytes() {
-        return model.ordinaryBytes();
+        return model.usage().ordinaryBytes();
     }
 
     @Override
@@ -527,10 +527,8 @@ public final class EndpointTable implements Lookup {
 
     @Override
     public Future<Void> confirm() {
-        return loop.call(() -> loop.withTimeout(
-                        CONFIRM_TIMEOUT_MS,
-                        store.range(new KeyValue.Range(
-                                InstanceRecord.INSTANCES, InstanceRecord.INSTANCES + "\0", 1, true, 0, false)))
-                .mapEmpty());
+        var oneKey = new KeyValue.Range(InstanceRecord.INSTANCES, InstanceRecord.INSTANCES + "\0", 1, true, 0, false);
+        return loop.call(() -> loop.withTimeout(CONFIRM_TIMEOUT_MS, store.range(oneKey)))
+                .mapEmpty();
     }
 }

@@ -83,12 +83,9 @@ public final class InstancePages {
                         .add(instance);
             }
         }
-        return services.entrySet().stream()
-                .map(service -> ServiceView.of(
-                        service.getKey(),
-                        revision,
-                        service.getValue(),
-                        rules.getOrDefault(service.getKey(), ServiceRules.NONE)))
-                .toList();
+        List<ServiceView> views = new ArrayList<>();
+        services.forEach((name, instances) ->
+                views.add(ServiceView.of(name, revision, instances, rules.getOrDefault(name, ServiceRules.NONE))));
+        return List.copyOf(views);
     }
 }

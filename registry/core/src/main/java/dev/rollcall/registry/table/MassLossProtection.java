@@ -284,11 +284,8 @@ final class MassLossProtection {
     void expire(long nowMs) {
         for (String service : List.copyOf(services.keySet())) {
             removeIf(service, loss -> loss.untilMs <= nowMs);
-            ServiceLosses lost = services.get(service);
-            if (lost != null) {
-                lost.logBegin(nowMs);
-            }
         }
+        services.values().forEach(lost -> lost.logBegin(nowMs));
     }
 
     private void removeIf(String service, Predicate<Loss> isOver) {

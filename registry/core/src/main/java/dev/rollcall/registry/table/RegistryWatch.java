@@ -67,28 +67,26 @@ final class RegistryWatch implements KeyMirror.Listener<Change> {
 
     private void readNames(String from, Promise<Void> read) {
         loop.withTimeout(CALL_TIMEOUT_MS, store.range(InstancePages.range(from, PAGE_KEYS, true, 0)))
-                .onComplete(
-                        page -> {
-                            String next = from;
-                            for (KeyValue.Pair pair : page.pairs()) {
-                                InstanceName name = InstanceName.of(pair.key());
-                                if (name != null) {
-                                    add(name.service());
-                                }
-                                // '0' follows '/', so that the other instances of the service are skipped.
-                                next = name == null
-                                        ? pair.key() + "\0"
-                                        : InstanceRecord.INSTANCES + name.service() + "0";
-                            }
-                            if (closed) {
-                                read.fail("the watch has ended");
-                            } else if (page.more() && !page.pairs().isEmpty()) {
-                                readNames(next, read);
-                            } else {
-                                read.complete();
-                            }
-                        },
-                        read::fail);
+                .onComplete(page -> addNames(page, read), read::fail);
+    }
+
+    private void addNames(KeyValue.Page page, Promise<Void> read) {
+        String next = "";
+        for (KeyValue.Pair pair : page.pairs()) {
+            InstanceName name = InstanceName.of(pair.key());
+            if (name != null) {
+                add(name.service());
+            }
+            // '0' follows '/', so that the other instances of the service are skipped.
+            next = name == null ? pair.key() + "\0" : InstanceRecord.INSTANCES + name.service() + "0";
+        }
+        if (closed) {
+            read.fail("the watch has ended");
+        } else if (page.more() && !page.pairs().isEmpty()) {
+            readNames(next, read);
+        } else {
+            read.complete();
+        }
     }
 
     boolean hasNames() {

@@ -1,10 +1,7 @@
 package dev.rollcall.registry.table;
 
-import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.Set;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
@@ -30,19 +27,9 @@ final class ServiceViews {
         return views.containsKey(name);
     }
 
-    @Nullable
-    ServiceView get(String name) {
-        return views.get(name);
-    }
-
-    /** Later changes do not affect the result. */
-    Set<String> names() {
-        return views.keySet();
-    }
-
-    /** Later changes do not affect the result. */
-    Collection<ServiceView> all() {
-        return views.values();
+    /** Includes services without instances. Later changes do not affect the result. */
+    TreePMap<String, ServiceView> byName() {
+        return views;
     }
 
     boolean holdsAll() {
@@ -99,15 +86,5 @@ final class ServiceViews {
         generation++;
         index = 0;
         evictedIndex = 0;
-    }
-
-    TableSnapshot snapshot(long revision, Omissions omissions, Consumer<String> onProtectedLookup) {
-        return new TableSnapshot(
-                new Lookup.Version(generation, revision, index),
-                whole,
-                evictedIndex,
-                views,
-                omissions,
-                onProtectedLookup);
     }
 }

@@ -5,6 +5,7 @@ import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -119,19 +120,11 @@ final class SharedTexts {
 
     private static List<String> texts(Instance instance) {
         List<String> texts = new ArrayList<>(instance.tags());
-        texts.add(instance.service());
-        texts.add(instance.zone());
-        texts.addAll(instance.details().attributes().texts());
-        texts.add(instance.details().node());
-        instance.meta().forEach((key, value) -> {
-            texts.add(key);
-            texts.add(value);
-        });
-        for (CheckSummary check : instance.details().checks()) {
-            texts.add(check.name());
-            texts.add(check.type());
-            texts.add(check.output());
-        }
+        InstanceDetails details = instance.details();
+        Collections.addAll(texts, instance.service(), instance.zone(), details.node());
+        texts.addAll(details.attributes().texts());
+        instance.meta().forEach((key, value) -> Collections.addAll(texts, key, value));
+        details.checks().forEach(check -> Collections.addAll(texts, check.name(), check.type(), check.output()));
         return texts;
     }
 }

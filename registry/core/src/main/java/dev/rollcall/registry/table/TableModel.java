@@ -21,7 +21,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,17 +45,21 @@ final class TableModel {
     private final ServiceViews views = new ServiceViews();
     private TableSpace space = new TableSpace();
     private volatile long maxBytes = HeapShares.ofThisProcess().libraryTableBytes();
-    private volatile long bytes;
+    private volatile Usage usage = new Usage(0, 0, 0);
     private TableRules rules = new TableRules(maxBytes, records);
     private Consumer<List<Change>> onApplied = changes -> {};
-    private volatile long ordinaryBytes;
-    private volatile int ordinaryInstances;
     /** Null unless the table is nearly full. */
     private volatile BudgetShares.@Nullable Largest largest;
     /** Changed instances in the lists of single services that are being read. */
     private long loadingBytes;
 
-    private volatile TableSnapshot snapshot = TableSnapshot.EMPTY;
+    private volatile TableSnapshot snapshot = new TableSnapshot(views, 0, Omissions.NONE, name -> {});
+
+    /**
+     * @param bytes the memory of stored and lost instances
+     * @param ordinaryBytes that of the stored instances without the large ones, which they can displace
+     */
+    record Usage(long bytes, long ordinaryBytes, int ordinaryInstances) {}
 
     /** @param clockMs monotonic clock */
     TableModel(MassLossProtection protection, LongSupplier clockMs) {
@@ -83,9 +86,9 @@ final class TableModel {
         rules = new TableRules(limit, records);
     }
 
-    /** Returns the memory of stored and lost instances. Thread-safe. */
-    long bytes() {
-        return bytes;
+    /** Thread-safe. */
+    Usage usage() {
+        return usage;
     }
 
     /** Returns the memory that the stored instances of a service would take if they shared no texts. */
@@ -152,16 +155,6 @@ final class TableModel {
         return new Load(service, stale);
     }
 
-    /** Returns the memory of the stored instances without the large ones, which they can displace. Thread-safe. */
-    long ordinaryBytes() {
-        return ordinaryBytes;
-    }
-
-    /** Returns the number of the instances in {@link #ordinaryBytes}. Thread-safe. */
-    int ordinaryInstances() {
-        return ordinaryInstances;
-    }
-
     /** A list that is being read. Keeps no values, and shares unchanged instances with the current content. */
     final class Load {
         private final Map<String, SortedMap<String, Instance>> listed = new TreeMap<>();
@@ -218,11 +211,9 @@ final class TableModel {
         }
 
         void add(Pair pair) {
-            if (cancelled) {
-                return;
-            }
             InstanceName name = InstanceName.of(pair.key());
-            if (service != null && (name == null || !name.service().equals(service))) {
+            if (cancelled
+                    || (service != null && (name == null || !name.service().equals(service)))) {
                 return;
             }
             if (name == null) {
@@ -265,12 +256,10 @@ final class TableModel {
             long needed = size + (service == null ? changedBytes : loadingBytes);
             reclaim(name, needed);
             long reserve = spareBytes() / 8;
-            if (needed <= spareBytes() - reserve || changedBytes <= reserve) {
-                return needed <= spareBytes();
-            }
+            boolean takesReserve = needed > spareBytes() - reserve && changedBytes > reserve;
             return needed <= spareBytes()
-                    && listedSpace.shares().of(name) <= maxBytes / 8
-                    && !listedSpace.isLargest(name);
+                    && (!takesReserve
+                            || (listedSpace.shares().of(name) <= maxBytes / 8 && !listedSpace.isLargest(name)));
         }
 
         private void remove(Instance displaced) {
@@ -290,8 +279,7 @@ final class TableModel {
     }
 
     private @Nullable Instance equalStored(Instance instance) {
-        ServiceView view = views.get(instance.service());
-        List<Instance> stored = view == null ? List.of() : losses.stored(view);
+        List<Instance> stored = stored(instance.service());
         int at = Collections.binarySearch(stored, instance, Comparator.comparing(Instance::id));
         return at >= 0 && stored.get(at).equals(instance) ? stored.get(at) : null;
     }
@@ -311,7 +299,7 @@ final class TableModel {
         Set<String> changed = new HashSet<>(space.omissions().services());
         changed.addAll(load.listedSpace.omissions().services());
         space = load.listedSpace;
-        Set<String> names = new HashSet<>(views.names());
+        Set<String> names = new HashSet<>(views.byName().keySet());
         names.addAll(load.listed.keySet());
         rules = load.listedRules;
         names.addAll(rules.services());
@@ -336,7 +324,7 @@ final class TableModel {
     /** Replaces one service. After a restore, the others keep their instances until their own lists arrive. */
     private Set<String> replace(String name, Load load, long revision, boolean wasConfirmed) {
         if (!load.stale && revision < load.knownRevision && views.generation() == load.knownGeneration) {
-            Collection<ServiceView> others = views.all();
+            Collection<ServiceView> others = views.byName().values();
             reset(revision);
             others.forEach(view -> views.put(ServiceView.of(view.name(), revision, view.instances(), view.rules())));
             publish(revision);
@@ -344,8 +332,8 @@ final class TableModel {
         boolean known = views.has(name);
         boolean wasIncomplete = space.omissions().concern(name);
         SortedMap<String, Instance> listed = load.listed.getOrDefault(name, Collections.emptySortedMap());
-        Map<String, SortedMap<String, Instance>> touched = new HashMap<>();
-        SortedMap<String, Instance> instances = touched.computeIfAbsent(name, this::storedInstances);
+        Touched touched = new Touched();
+        SortedMap<String, Instance> instances = touched.instancesOf(name);
         for (Instance last : List.copyOf(instances.values())) {
             unregister(instances, last.id());
             if (!listed.containsKey(last.id())) {
@@ -356,8 +344,8 @@ final class TableModel {
         setRules(name, load.listedRules.of(name), touched);
         listed.values().forEach(one -> register(space.share(one), !load.neverLost.contains(one), touched));
         losses.decide(service -> instances);
-        addProtectionChanges(touched);
-        touched.remove(name);
+        protection.takeChanged().forEach(touched::instancesOf);
+        touched.services.remove(name);
         // The revisions of earlier deletions are unknown, so a first list has its own revision as its index.
         long lastWrite = known ? load.indexes.getOrDefault(name, 0L) : Math.max(revision, views.evictedIndex() + 1);
         boolean changed = replaceService(
@@ -378,7 +366,7 @@ final class TableModel {
         kept.stream()
                 .filter(name -> !views.has(name) && snapshot.holds(name) && snapshot.revision() > 0)
                 .forEach(name -> views.put(snapshot.service(name)));
-        views.names().stream()
+        views.byName().keySet().stream()
                 .filter(name -> !kept.contains(name) || omissions.concern(name))
                 .forEach(this::forget);
         publish(snapshot.revision());
@@ -407,7 +395,7 @@ final class TableModel {
     private void trackLosses(Load load, boolean wasConfirmed) {
         Map<String, SortedMap<String, Instance>> listed = load.listed;
         protection.allUnregistered();
-        for (ServiceView view : views.all()) {
+        for (ServiceView view : views.byName().values()) {
             SortedMap<String, Instance> now = listed.getOrDefault(view.name(), Collections.emptySortedMap());
             boolean gone = wasConfirmed && !space.omissions().concern(view.name());
             for (Instance last : losses.stored(view)) {
@@ -436,7 +424,7 @@ final class TableModel {
      * @return names of the affected services
      */
     Set<String> apply(long revision, List<Change> changes) {
-        Map<String, SortedMap<String, Instance>> touched = new HashMap<>();
+        Touched touched = new Touched();
         Map<String, Long> indexes = new HashMap<>();
         for (Change change : changes) {
             Pair pair = change.pair();
@@ -449,10 +437,8 @@ final class TableModel {
             }
             if (ServiceRules.serviceOf(pair.key()) != null) {
                 indexes.merge(name.service(), pair.modRevision(), Math::max);
-                setRules(
-                        name.service(),
-                        change.deleted() ? ServiceRules.NONE : records.decodeRules(name.service(), pair),
-                        touched);
+                ServiceRules next = change.deleted() ? ServiceRules.NONE : records.decodeRules(name.service(), pair);
+                setRules(name.service(), next, touched);
                 continue;
             }
             Instance instance = change.deleted() ? null : records.decode(pair);
@@ -461,25 +447,30 @@ final class TableModel {
                 apply(change, name, instance == null ? null : space.share(instance), touched);
             }
         }
-        losses.decide(name -> touched.getOrDefault(name, Collections.emptySortedMap()));
-        addProtectionChanges(touched);
+        losses.decide(name -> touched.services.getOrDefault(name, Collections.emptySortedMap()));
+        protection.takeChanged().forEach(touched::instancesOf);
         onApplied.accept(changes);
         return update(revision, touched, indexes);
     }
 
-    private void setRules(String service, ServiceRules changed, Map<String, SortedMap<String, Instance>> touched) {
-        touched.computeIfAbsent(service, this::storedInstances);
-        rules.put(service, changed).forEach(evicted -> touched.computeIfAbsent(evicted, this::storedInstances));
+    /** The services that one update changes, with a copy of their stored instances. */
+    private final class Touched {
+        final Map<String, SortedMap<String, Instance>> services = new HashMap<>();
+
+        SortedMap<String, Instance> instancesOf(String name) {
+            return services.computeIfAbsent(name, TableModel.this::storedInstances);
+        }
+    }
+
+    private void setRules(String service, ServiceRules changed, Touched touched) {
+        touched.instancesOf(service);
+        rules.put(service, changed).forEach(touched::instancesOf);
     }
 
     /** @param instance null for a deletion or an invalid record */
-    private void apply(
-            Change change,
-            InstanceName name,
-            @Nullable Instance instance,
-            Map<String, SortedMap<String, Instance>> touched) {
+    private void apply(Change change, InstanceName name, @Nullable Instance instance, Touched touched) {
         Pair pair = change.pair();
-        Instance last = unregister(touched.computeIfAbsent(name.service(), this::storedInstances), name.id());
+        Instance last = unregister(touched.instancesOf(name.service()), name.id());
         if (last == null && (change.deleted() || pair.createRevision() != pair.modRevision())) {
             space.missingRecordEnded(name.service());
         }
@@ -499,20 +490,18 @@ final class TableModel {
         return last;
     }
 
-    private void register(Instance instance, boolean canBeLost, Map<String, SortedMap<String, Instance>> touched) {
+    private void register(Instance instance, boolean canBeLost, Touched touched) {
         losses.written(instance, canBeLost);
-        Function<String, SortedMap<String, Instance>> held =
-                name -> touched.computeIfAbsent(name, this::storedInstances);
         if (protection.bytes() > 0) {
             reclaim(instance.service(), space.sizeOf(instance));
         }
-        boolean added = space.add(instance, storedLimit(), held, displaced -> {
-            held.apply(displaced.service()).remove(displaced.id());
+        boolean added = space.add(instance, storedLimit(), touched::instancesOf, displaced -> {
+            touched.instancesOf(displaced.service()).remove(displaced.id());
             protection.unregistered(displaced);
             removed(displaced, false);
         });
         if (added) {
-            held.apply(instance.service()).put(instance.id(), instance);
+            touched.instancesOf(instance.service()).put(instance.id(), instance);
         } else {
             protection.unregistered(instance);
             removed(instance, false);
@@ -521,25 +510,19 @@ final class TableModel {
 
     /** Applies changes of the protection that were not caused by the store. Returns the names of the affected services. */
     Set<String> applyProtection() {
-        Map<String, SortedMap<String, Instance>> touched = new HashMap<>();
-        addProtectionChanges(touched);
-        return touched.isEmpty() ? Set.of() : update(snapshot.revision(), touched, Map.of());
+        Touched touched = new Touched();
+        protection.takeChanged().forEach(touched::instancesOf);
+        return touched.services.isEmpty() ? Set.of() : update(snapshot.revision(), touched, Map.of());
     }
 
-    private void addProtectionChanges(Map<String, SortedMap<String, Instance>> touched) {
-        protection.takeChanged().forEach(name -> touched.computeIfAbsent(name, this::storedInstances));
-    }
-
-    private Set<String> update(
-            long revision, Map<String, SortedMap<String, Instance>> touched, Map<String, Long> indexes) {
+    private Set<String> update(long revision, Touched touched, Map<String, Long> indexes) {
         long minIndex = nextIndex();
-        touched.forEach((name, instances) -> views.put(ServiceView.of(
-                name,
-                Math.max(indexes.getOrDefault(name, 0L), minIndex),
-                losses.withSuspects(name, instances),
-                rules.of(name))));
+        touched.services.forEach((name, instances) -> {
+            long index = Math.max(indexes.getOrDefault(name, 0L), minIndex);
+            views.put(ServiceView.of(name, index, losses.withSuspects(name, instances), rules.of(name)));
+        });
         publish(Math.max(revision, views.holdsAll() ? 0 : snapshot.revision()));
-        return touched.keySet();
+        return touched.services.keySet();
     }
 
     /**
@@ -583,19 +566,19 @@ final class TableModel {
     }
 
     private void publish(long revision) {
-        bytes = space.bytes() + protection.bytes();
-        ordinaryBytes = space.ordinaryBytes();
-        ordinaryInstances = space.ordinaryInstances();
+        usage = new Usage(space.bytes() + protection.bytes(), space.ordinaryBytes(), space.ordinaryInstances());
         largest = isNearLimit(space.bytes()) ? space.shares().largest() : null;
-        snapshot = views.snapshot(revision, space.omissions(), losses::lookedUp);
+        snapshot = new TableSnapshot(views, revision, space.omissions(), losses::lookedUp);
     }
 
     private SortedMap<String, Instance> storedInstances(String name) {
         SortedMap<String, Instance> instances = new TreeMap<>();
-        ServiceView view = views.get(name);
-        if (view != null) {
-            losses.stored(view).forEach(instance -> instances.put(instance.id(), instance));
-        }
+        stored(name).forEach(instance -> instances.put(instance.id(), instance));
         return instances;
+    }
+
+    private List<Instance> stored(String name) {
+        ServiceView view = views.byName().get(name);
+        return view == null ? List.of() : losses.stored(view);
     }
 }

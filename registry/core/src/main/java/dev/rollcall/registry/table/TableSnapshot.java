@@ -10,13 +10,13 @@ import org.pcollections.TreePMap;
 
 /** Immutable content of the endpoint table at one revision. */
 public final class TableSnapshot {
-    static final TableSnapshot EMPTY =
-            new TableSnapshot(new Lookup.Version(0, 0, 0), true, 0, TreePMap.empty(), Omissions.NONE, name -> {});
 
     final Map<SnapshotIndex<?>, SoftReference<?>> indexes = new ConcurrentHashMap<>();
 
     private final Lookup.Version version;
     private final boolean whole;
+
+    /** The highest index of the evicted services without instances. */
     private final long evictedIndex;
     /** Persistent: copying all services for each registration would dominate the processor time. */
     private final TreePMap<String, ServiceView> views;
@@ -24,24 +24,13 @@ public final class TableSnapshot {
     private final Omissions omissions;
     private final Consumer<String> onProtectedLookup;
 
-    /**
-     * @param whole whether it has all services, and not only those in {@code views}
-     * @param evictedIndex highest index of the evicted services without instances
-     * @param views by name, including services without instances
-     * @param onProtectedLookup called with the name of a protected service when it is looked up, on any thread
-     */
-    TableSnapshot(
-            Lookup.Version version,
-            boolean whole,
-            long evictedIndex,
-            TreePMap<String, ServiceView> views,
-            Omissions omissions,
-            Consumer<String> onProtectedLookup) {
-        this.version = version;
-        this.whole = whole;
+    /** @param onProtectedLookup called with the name of a protected service when it is looked up, on any thread */
+    TableSnapshot(ServiceViews current, long revision, Omissions omissions, Consumer<String> onProtectedLookup) {
+        this.version = new Lookup.Version(current.generation(), revision, current.index());
+        this.whole = current.holdsAll();
         this.omissions = omissions;
-        this.evictedIndex = evictedIndex;
-        this.views = views;
+        this.evictedIndex = current.evictedIndex();
+        this.views = current.byName();
         this.onProtectedLookup = onProtectedLookup;
     }
 

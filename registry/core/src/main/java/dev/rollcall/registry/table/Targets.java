@@ -53,13 +53,8 @@ public final class Targets {
 
     /** The subsets that are followed have reached their limit. */
     public static final class LimitException extends RuntimeException {
-        LimitException(long maxBytes) {
-            super(
-                    "this agent follows too many distinct targets (limit " + maxBytes
-                            + " bytes): close some, or use another agent",
-                    null,
-                    false,
-                    false);
+        LimitException(String message) {
+            super(message, null, false, false);
         }
     }
 
@@ -118,7 +113,8 @@ public final class Targets {
 
     private synchronized List<Subset> acquire(List<Target> candidates) {
         if (bytes >= maxBytes && !subsets.keySet().containsAll(candidates)) {
-            throw new LimitException(maxBytes);
+            throw new LimitException("this agent follows too many distinct targets (limit " + maxBytes
+                    + " bytes): close some, or use another agent");
         }
         List<Subset> acquired = new ArrayList<>();
         for (Target target : candidates) {

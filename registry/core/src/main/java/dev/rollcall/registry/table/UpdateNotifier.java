@@ -33,13 +33,10 @@ final class UpdateNotifier {
     }
 
     void remove(String service, Subscriber subscriber) {
-        Topic topic = topics.get(service);
-        if (topic != null) {
+        topics.computeIfPresent(service, (name, topic) -> {
             topic.subscribers.remove(subscriber);
-            if (topic.subscribers.isEmpty()) {
-                topics.remove(service);
-            }
-        }
+            return topic.subscribers.isEmpty() ? null : topic;
+        });
     }
 
     boolean hasSubscribers(String service) {

@@ -87,7 +87,7 @@ class TableLimitTest {
                         count, model.snapshot().service(service).instances().size(), service);
                 assertFalse(model.snapshot().isIncomplete(service), service);
             });
-            assertTrue(model.bytes() <= model.maxBytes());
+            assertTrue(model.usage().bytes() <= model.maxBytes());
             list();
         }
     }
@@ -205,7 +205,7 @@ class TableLimitTest {
         }
         List.copyOf(store.keySet()).forEach(this::delete);
         list();
-        assertEquals(0, model.bytes());
+        assertEquals(0, model.usage().bytes());
     }
 
     @Test
@@ -235,7 +235,7 @@ class TableLimitTest {
             assertEquals(5, objects.size());
         }
         List.copyOf(store.keySet()).forEach(this::delete);
-        assertEquals(0, model.bytes());
+        assertEquals(0, model.usage().bytes());
     }
 
     private void assertWithinLimit() {
