@@ -1,5 +1,7 @@
 package dev.rollcall.client;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +18,7 @@ final class CurrentEndpoints {
     enum Outcome {
         REPLACED,
         KEPT,
-        /** The list is empty, which may be due to the restart of an agent: see {@link #confirmEmpty}. */
+        /** The list is empty, which may be due to the restart of an agent: see {@link #replace}. */
         DOUBTFUL
     }
 
@@ -79,30 +81,23 @@ final class CurrentEndpoints {
         return Outcome.REPLACED;
     }
 
-    /** Accepts an empty list that was doubtful, and is still the last one of its stream after a while. */
-    void confirmEmpty(EndpointList received, long nowNanos) {
-        replace(received, nowNanos);
-    }
-
     /** Uses the list of an earlier process unless there are endpoints or a list that is up to date. */
     boolean useCached(EndpointList cached, long ageMs, long nowNanos) {
         List<Endpoint> known = state.endpoints;
         if (state.live || (known != null && !known.isEmpty())) {
             return false;
         }
-        state = new State(cached.endpoints(), cached.index(), true, false, nowNanos - nanos(ageMs));
+        state = new State(cached.endpoints(), cached.index(), true, false, nowNanos - MILLISECONDS.toNanos(ageMs));
         return true;
     }
 
-    private void replace(EndpointList received, long nowNanos) {
+    /** Accepts a list, also an empty one that was doubtful, and is still the last one of its stream after a while. */
+    void replace(EndpointList received, long nowNanos) {
         streamHadEndpoints |= !received.isEmpty();
         List<Endpoint> known = state.endpoints;
         // Keep the object if the content is equal, so that load balancers keep their position.
         List<Endpoint> next = received.endpoints().equals(known) ? known : received.endpoints();
-        state = new State(next, received.index(), false, !received.stale(), nowNanos - nanos(received.ageMs()));
-    }
-
-    private static long nanos(long ms) {
-        return TimeUnit.MILLISECONDS.toNanos(ms);
+        state = new State(
+                next, received.index(), false, !received.stale(), nowNanos - MILLISECONDS.toNanos(received.ageMs()));
     }
 }

@@ -55,7 +55,7 @@ public final class EndpointCache {
         this.log = log;
         this.directory = directory;
         this.maxAge = maxAge;
-        deleteExpired();
+        inWorker(this::deleteExpired);
     }
 
     /** Completes, also after an error, when all changed lists are written. */
@@ -65,17 +65,15 @@ public final class EndpointCache {
     }
 
     /** Deletes the files of services that were not used for {@code maxAge}. */
-    private void deleteExpired() {
-        inWorker(() -> {
-            Files.createDirectories(directory);
-            try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.endpoints.{json,tmp}")) {
-                for (Path file : files) {
-                    if (ageMs(file) > maxAge.toMillis()) {
-                        Files.deleteIfExists(file);
-                    }
+    private void deleteExpired() throws IOException {
+        Files.createDirectories(directory);
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.endpoints.{json,tmp}")) {
+            for (Path file : files) {
+                if (ageMs(file) > maxAge.toMillis()) {
+                    Files.deleteIfExists(file);
                 }
             }
-        });
+        }
     }
 
     /** Reads the list of a service; empty if there is none, or if it is too old or invalid. */

@@ -125,7 +125,7 @@ public final class FollowedList {
             EndpointList confirmed = doubtful;
             if (confirmed != null && doubt == doubts) {
                 doubtful = null;
-                current.confirmEmpty(confirmed, System.nanoTime());
+                current.replace(confirmed, System.nanoTime());
                 replaced(confirmed);
             }
         });

@@ -1,14 +1,12 @@
 package dev.rollcall.client;
 
 import dev.rollcall.client.wire.Heartbeat;
-import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.net.registration.AgentRegistration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Consumer;
 
 /**
  * An instance that {@link Rollcall#register} keeps registered until {@link #close}. A daemon thread sends its heartbeats,
@@ -23,24 +21,17 @@ public final class Registration implements AutoCloseable {
 
     private final AgentRegistration agent;
     private final Instance instance;
-    private final String defaultZone;
-    private final Consumer<Registration> onClosed;
+    private final Rollcall client;
     private final String id;
     private final Heartbeat heartbeat;
     private volatile Health reported = Health.passing();
 
-    Registration(
-            HttpAgent agent,
-            Instance instance,
-            String defaultZone,
-            System.Logger log,
-            Consumer<Registration> onClosed) {
+    Registration(Rollcall client, Instance instance) {
         this.id = instance.id();
-        this.agent = new AgentRegistration(new RegistrationRequests(agent), instance.service(), id);
+        this.agent = new AgentRegistration(new RegistrationRequests(client.ownAgent), instance.service, id);
         this.instance = instance;
-        this.defaultZone = defaultZone;
-        this.onClosed = onClosed;
-        this.heartbeat = new Heartbeat(id, instance.ttl(), this::requests, log::log);
+        this.client = client;
+        this.heartbeat = new Heartbeat(id, instance.ttl, this::requests, client.log::log);
     }
 
     /**
@@ -69,9 +60,9 @@ public final class Registration implements AutoCloseable {
     @Override
     public void close() {
         heartbeat
-                .drain(() -> agent.deregister() || heartbeat.wasAccepted(), instance.drainDelay())
+                .drain(() -> agent.deregister() || heartbeat.wasAccepted(), instance.drainDelay)
                 .join();
-        onClosed.accept(this);
+        client.forget(this);
     }
 
     /** Makes the first attempt, and starts the heartbeats unless that is refused. */
@@ -87,12 +78,12 @@ public final class Registration implements AutoCloseable {
         Health supplied = supplied();
         Health health = reported.worse(supplied);
         return new Heartbeat.Requests(
-                () -> agent.register(instance.entry(defaultZone), checks(health)), () -> renew(health));
+                () -> agent.register(instance.entry(client.zone), checks(health)), () -> renew(health));
     }
 
     private Health supplied() {
         try {
-            return Objects.requireNonNull(instance.health().get(), "the result is null");
+            return Objects.requireNonNull(instance.health.get(), "the result is null");
         } catch (Throwable e) { // any failure would end the heartbeats
             return Health.critical("the health supplier has failed: " + e);
         }
@@ -100,8 +91,8 @@ public final class Registration implements AutoCloseable {
 
     private List<Map<String, Object>> checks(Health health) {
         return List.of(
-                AgentRegistration.ttlCheck("heartbeat:" + id, "rollcall library", instance.ttl(), "passing", true),
-                AgentRegistration.ttlCheck("health:" + id, "reported health", instance.ttl(), status(health), false));
+                AgentRegistration.ttlCheck("heartbeat:" + id, "rollcall library", instance.ttl, "passing", true),
+                AgentRegistration.ttlCheck("health:" + id, "reported health", instance.ttl, status(health), false));
     }
 
     /** Returns false if the agent does not know the instance. */

@@ -35,14 +35,11 @@ record RegistrationRequests(HttpAgent agent) implements AgentRegistration.Transp
                     : "";
             throw new RegistrationException(prefix + HttpAgent.reason(e) + advice, 0, certificates);
         }
-        if (response.status() != 200) {
-            String advice = response.status() == 401 || response.status() == 403
-                    ? "; set a token that may write the service"
-                    : "";
+        int status = response.status();
+        if (status != 200) {
+            String advice = status == 401 || status == 403 ? "; set a token that may write the service" : "";
             throw new RegistrationException(
-                    prefix + "status " + response.status() + ": " + response.text() + advice,
-                    response.status(),
-                    isRefusal(response));
+                    prefix + "status " + status + ": " + response.text() + advice, status, isRefusal(response));
         }
     }
 

@@ -27,9 +27,9 @@ import java.util.function.Consumer;
  * }</pre>
  */
 public final class Rollcall implements AutoCloseable {
-    private final String zone;
-    private final System.Logger log;
-    private final HttpAgent ownAgent;
+    final String zone;
+    final System.Logger log;
+    final HttpAgent ownAgent;
     private final Executor workers = Daemons.workers("rollcall-client");
     private final TargetFeeds feeds;
 
@@ -58,7 +58,7 @@ public final class Rollcall implements AutoCloseable {
      */
     public Registration register(Instance instance) {
         String id = instance.id().toLowerCase(Locale.ROOT); // agents ignore the case
-        Registration registration = new Registration(ownAgent, instance, zone, log, ended -> forget(id, ended));
+        Registration registration = new Registration(this, instance);
         synchronized (this) {
             if (closed) {
                 throw new IllegalStateException("the client is closed");
@@ -70,14 +70,14 @@ public final class Rollcall implements AutoCloseable {
         try {
             registration.start();
         } catch (RuntimeException e) {
-            forget(id, registration);
+            forget(registration);
             throw e;
         }
         return registration;
     }
 
-    private synchronized void forget(String id, Registration registration) {
-        registrations.remove(id, registration);
+    synchronized void forget(Registration registration) {
+        registrations.values().remove(registration);
     }
 
     /**

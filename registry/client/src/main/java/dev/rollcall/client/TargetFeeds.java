@@ -100,13 +100,10 @@ final class TargetFeeds {
     }
 
     CompletableFuture<List<String>> services() {
-        return followNames()
-                .await(
-                        agents,
-                        () -> new NoEndpointsException(
-                                "",
-                                "no agent sent the names of the services: "
-                                        + Objects.requireNonNullElse(namesFeed.problem(), "no response in time")));
+        return followNames().await(agents, () -> {
+            String reason = Objects.requireNonNullElse(namesFeed.problem(), "no response in time");
+            return new NoEndpointsException("", "no agent sent the names of the services: " + reason);
+        });
     }
 
     void onServicesChanged(Runnable callback) {

@@ -35,7 +35,7 @@ class CurrentEndpointsTest {
         current.disconnected(0);
         assertEquals(Outcome.DOUBTFUL, current.offer(list(5, false), 0));
         assertEquals(1, size());
-        current.confirmEmpty(list(5, false), 0);
+        current.replace(list(5, false), 0);
         assertEquals(0, size());
     }
 

@@ -48,23 +48,22 @@ public final class ServerHealth {
 
     /** Counts a failure to connect, and returns whether the server should be ejected. */
     boolean connectFailed() {
-        spotless = false;
-        failedConnects++;
-        return ejected ? trying : failedConnects >= policy.connectFailures();
+        return failed(++failedConnects, policy.connectFailures());
     }
 
     /** Counts a request without a complete response, and returns whether the server should be ejected. */
     boolean requestFailed() {
-        spotless = false;
-        failedRequests++;
-        return ejected ? trying : failedRequests >= policy.responseFailures();
+        return failed(++failedRequests, policy.responseFailures());
     }
 
     /** Counts a response with an error status, and returns whether the server should be ejected. */
     boolean errorReturned() {
+        return failed(++errorResponses, policy.responseFailures());
+    }
+
+    private boolean failed(int count, int limit) {
         spotless = false;
-        errorResponses++;
-        return ejected ? trying : errorResponses >= policy.responseFailures();
+        return ejected ? trying : count >= limit;
     }
 
     /** Resets the number of consecutive errors. */

@@ -40,13 +40,6 @@ final class AgentConnection {
     private int failures;
     private boolean closed;
 
-    /** The verticle or the Vertx instance that owns the client is closed. */
-    private static final class ClientClosedException extends IllegalStateException {
-        ClientClosedException() {
-            super("the client is closed");
-        }
-    }
-
     /**
      * @param onConnected runs when a connection is open and accepts streams
      * @param onDisconnected runs when the connection and all its streams are closed
@@ -71,32 +64,30 @@ final class AgentConnection {
             return;
         }
         int attemptedIndex = agentIndex;
-        Authority agent = agent();
         // A suspended process still accepts connections but never responds.
         long deadline = vertx.setTimer(CONNECT_TIMEOUT_MS, timer -> tryNext(attemptedIndex, "does not respond"));
-        open(agent)
+        open(agent())
                 .onComplete(done -> vertx.cancelTimer(deadline))
-                .onComplete(opened -> connected(attemptedIndex, opened), failure -> {
-                    closed |= failure instanceof ClientClosedException;
-                    tryNext(attemptedIndex, "cannot connect: " + AgentTls.reason(failure));
-                });
+                .onSuccess(opened -> connected(attemptedIndex, opened))
+                .onFailure(failure -> tryNext(attemptedIndex, "cannot connect: " + AgentTls.reason(failure)));
     }
 
     /** Opens a connection with the TLS settings of the options. */
     private Future<HttpClientConnection> open(Authority agent) {
         HttpConnectOptions to = new HttpConnectOptions().setHost(agent.host()).setPort(agent.port());
-        AgentTls files = options.tls();
+        AgentTls files = options.tls;
         return files != null
-                ? files.read(vertx)
-                        .compose(tls -> connect(client, to.setSsl(true).setSslOptions(tls)))
-                : connect(client, to);
+                ? files.read(vertx).compose(tls -> open(to.setSsl(true).setSslOptions(tls)))
+                : open(to);
     }
 
-    private static Future<HttpClientConnection> connect(HttpClientAgent client, HttpConnectOptions to) {
+    private Future<HttpClientConnection> open(HttpConnectOptions to) {
         try {
             return client.connect(to);
         } catch (IllegalStateException clientClosed) {
-            return Future.failedFuture(new ClientClosedException());
+            // The verticle or the Vertx instance that owns the client is closed.
+            closed = true;
+            return Future.failedFuture(clientClosed);
         }
     }
 
@@ -161,7 +152,6 @@ final class AgentConnection {
     }
 
     private Authority agent() {
-        return options.agentAddresses()
-                .get(Math.floorMod(agentIndex, options.agentAddresses().size()));
+        return options.agents.get(Math.floorMod(agentIndex, options.agents.size()));
     }
 }

@@ -34,11 +34,7 @@ record AgentTls(
 
     /** The message of the first cause, which says for example why a certificate was refused. */
     static String reason(Throwable failure) {
-        Throwable cause = failure;
-        while (cause.getCause() != null) {
-            cause = cause.getCause();
-        }
-        return String.valueOf(cause.getMessage());
+        return failure.getCause() == null ? String.valueOf(failure.getMessage()) : reason(failure.getCause());
     }
 
     private static Future<Buffer> read(Vertx vertx, Path file) {

@@ -18,19 +18,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Load balancer for Vert.x that considers zones, weights and recent failures. Vert.x creates a selector for each list, and
  * reports to {@link ServerMetrics} what happens to each request.
+ *
+ * @param services returns the traffic of a service by its name
  */
-final class EndpointBalancer implements LoadBalancer {
-
-    private final RollcallOptions options;
-    private final Function<String, ServiceTraffic> services;
-    private final LongSupplier nanoClock;
-
-    /** @param services returns the traffic of a service by its name */
-    EndpointBalancer(RollcallOptions options, Function<String, ServiceTraffic> services, LongSupplier nanoClock) {
-        this.options = options;
-        this.services = services;
-        this.nanoClock = nanoClock;
-    }
+record EndpointBalancer(RollcallOptions options, Function<String, ServiceTraffic> services, LongSupplier nanoClock)
+        implements LoadBalancer {
 
     @Override
     public InteractionMetrics<?> newMetrics() {
@@ -44,26 +36,21 @@ final class EndpointBalancer implements LoadBalancer {
         }
         ServiceTraffic traffic = servers.get(0).unwrap() instanceof ServiceEndpoint first
                 ? services.apply(first.service())
-                : new ServiceTraffic(options.ejection());
+                : new ServiceTraffic(options.ejection);
         List<ServerSelection.Server> members = new ArrayList<>();
         for (ServerEndpoint server : servers) {
-            ServerHealth health;
             if (server.unwrap() instanceof ServiceEndpoint endpoint) {
-                health = traffic.health(endpoint);
+                ServerHealth health = traffic.health(endpoint);
                 members.add(new ServerSelection.Server(endpoint.id(), endpoint.zone(), endpoint.weight(), health));
                 ((ServerMetrics) server.metrics()).target = new Target(endpoint, traffic, health);
             } else {
                 // A request to a host instead of a service.
-                health = traffic.health.server(server.key());
+                ServerHealth health = traffic.health.server(server.key());
                 members.add(new ServerSelection.Server(server.key(), "", 1, health));
             }
         }
-        ServerSelection selection = new ServerSelection(
-                traffic.health,
-                options.zone(),
-                members,
-                ThreadLocalRandom.current().nextInt(1 << 20),
-                nanoClock);
+        int firstPick = ThreadLocalRandom.current().nextInt(1 << 20);
+        ServerSelection selection = new ServerSelection(traffic.health, options.zone, members, firstPick, nanoClock);
         return new ServerSelector() {
             @Override
             public int select() {
@@ -114,7 +101,7 @@ final class EndpointBalancer implements LoadBalancer {
                     server.traffic.health.connectFailed(server.health, attempt.generation, nanoClock.getAsLong());
                 }
             }
-            options.observer().failed(server.endpoint, attempt.sent, failure);
+            options.observer.failed(server.endpoint, attempt.sent, failure);
         }
 
         @Override
@@ -126,7 +113,7 @@ final class EndpointBalancer implements LoadBalancer {
             attempt.completed = true;
             server.traffic.responded.increment();
             server.traffic.health.responded(server.health, attempt.generation, nanoClock.getAsLong());
-            options.observer().responded(server.endpoint);
+            options.observer.responded(server.endpoint);
         }
     }
 

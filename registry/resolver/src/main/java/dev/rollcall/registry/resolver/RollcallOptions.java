@@ -21,18 +21,23 @@ public final class RollcallOptions {
     private static final String HTTPS = "https://";
 
     // Modified only while a copy is created.
-    private List<Authority> agents = List.of();
-    private @Nullable AgentTls tls;
+    List<Authority> agents = List.of();
+
+    @Nullable
+    AgentTls tls;
+
     private Duration firstListTimeout = Duration.ofSeconds(5);
     private Duration silenceTimeout = Duration.ofSeconds(40);
     private Duration maxBackoff = Duration.ofSeconds(5);
     private int maxServices = 1_000;
-    private String zone = "";
-    private EjectionPolicy ejection = EjectionPolicy.DEFAULT;
+    String zone = "";
+    EjectionPolicy ejection = EjectionPolicy.DEFAULT;
     // Off by default: a library should not write files unasked, and no directory suits all hosts.
-    private @Nullable Path cacheDirectory;
-    private Duration cacheMaxAge = Duration.ofHours(1);
-    private RequestObserver observer = RequestObserver.NONE;
+    @Nullable
+    Path cacheDirectory;
+
+    Duration cacheMaxAge = Duration.ofHours(1);
+    RequestObserver observer = RequestObserver.NONE;
 
     private @Nullable String token;
 
@@ -201,15 +206,6 @@ public final class RollcallOptions {
         return token == null ? builder : builder.token(token);
     }
 
-    List<Authority> agentAddresses() {
-        return agents;
-    }
-
-    @Nullable
-    AgentTls tls() {
-        return tls;
-    }
-
     /** See {@link #withFirstListTimeout}. */
     public Duration firstListTimeout() {
         return firstListTimeout;
@@ -228,27 +224,6 @@ public final class RollcallOptions {
     /** See {@link #withMaxServices}. */
     public int maxServices() {
         return maxServices;
-    }
-
-    String zone() {
-        return zone;
-    }
-
-    EjectionPolicy ejection() {
-        return ejection;
-    }
-
-    @Nullable
-    Path cacheDirectory() {
-        return cacheDirectory;
-    }
-
-    Duration cacheMaxAge() {
-        return cacheMaxAge;
-    }
-
-    RequestObserver observer() {
-        return observer;
     }
 
     /** Options are equal if all settings are. */

@@ -49,15 +49,17 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
     private static final int POOL_SIZE_PER_SERVER = 1_000;
     private static final int WAIT_QUEUE_PER_SERVER = 100;
 
-    private final Vertx vertx;
+    // What the feeds share.
+    final Vertx vertx;
+    final RollcallOptions options;
+    final AgentConnection link;
+    final FollowedList.Settings settings;
+    final List<ServiceFeed.Listener> listeners = new CopyOnWriteArrayList<>();
+
     private final Context context;
-    private final RollcallOptions options;
-    private final AgentConnection link;
     private final EndpointBalancer balancer;
     private final @Nullable EndpointCache cache;
-    private final FollowedList.Settings settings;
     private final Map<String, ServiceFeed> feeds = new ConcurrentHashMap<>();
-    private final List<ServiceFeed.Listener> listeners = new CopyOnWriteArrayList<>();
     private volatile boolean closed;
 
     private RollcallResolver(Vertx vertx, RollcallOptions options) {
@@ -65,9 +67,9 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         this.context = vertx.getOrCreateContext();
         this.options = options;
         this.balancer = new EndpointBalancer(options, this::traffic, System::nanoTime);
-        Path directory = options.cacheDirectory();
+        Path directory = options.cacheDirectory;
         System.Logger log = new Slf4jLogger(ServiceFeed.class);
-        this.cache = directory == null ? null : new EndpointCache(directory, options.cacheMaxAge(), log);
+        this.cache = directory == null ? null : new EndpointCache(directory, options.cacheMaxAge, log);
         this.settings = new FollowedList.Settings(
                 task -> context.runOnContext(v -> task.run()), options.firstListTimeout(), cache, log);
         this.link = new AgentConnection(
@@ -186,7 +188,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
 
     private ServiceTraffic traffic(String service) {
         ServiceFeed feed = feeds.get(TargetText.key(service));
-        return feed != null ? feed.traffic : new ServiceTraffic(options.ejection());
+        return feed != null ? feed.traffic : new ServiceTraffic(options.ejection);
     }
 
     private void dropSilentConnection() {
@@ -214,7 +216,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         if (feeds.size() >= options.maxServices()) {
             evictUnusedFeed(service);
         }
-        ServiceFeed feed = new ServiceFeed(service, vertx, options, link, settings, listeners);
+        ServiceFeed feed = new ServiceFeed(service, this);
         feeds.put(service, feed);
         context.runOnContext(v -> feed.start(link.connection()));
         return feed;

@@ -34,13 +34,12 @@ record ServiceEndpointResolver<E>(Function<String, ServiceFeed> feeds)
 
     @Override
     public Future<Balanced<E>> resolve(ServiceAddress address, EndpointBuilder<E, ServiceEndpoint> builder) {
-        ServiceFeed feed;
         try {
-            feed = feeds.apply(address.name());
+            ServiceFeed feed = feeds.apply(address.name());
+            return feed.firstList().map(list -> new Balanced<>(feed, builder));
         } catch (NoEndpointsException refused) {
             return Future.failedFuture(refused);
         }
-        return feed.firstList().map(list -> new Balanced<>(feed, builder));
     }
 
     @Override

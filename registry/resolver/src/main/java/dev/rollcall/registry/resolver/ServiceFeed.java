@@ -4,7 +4,6 @@ import dev.rollcall.client.Endpoint;
 import dev.rollcall.client.FollowedList;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientConnection;
 import java.util.List;
 import java.util.Set;
@@ -22,9 +21,7 @@ final class ServiceFeed {
     final ServiceStream stream;
     final ServiceTraffic traffic;
 
-    private final Vertx vertx;
-    private final RollcallOptions options;
-    private final List<Listener> listeners;
+    private final RollcallResolver resolver;
 
     private final Set<Promise<List<ServiceEndpoint>>> waiting = ConcurrentHashMap.newKeySet();
 
@@ -42,20 +39,12 @@ final class ServiceFeed {
         void closed(ServiceFeed feed);
     }
 
-    ServiceFeed(
-            String service,
-            Vertx vertx,
-            RollcallOptions options,
-            AgentConnection link,
-            FollowedList.Settings settings,
-            List<Listener> listeners) {
+    ServiceFeed(String service, RollcallResolver resolver) {
         this.service = service;
-        this.vertx = vertx;
-        this.options = options;
-        this.list = new FollowedList(service, settings, this::publish);
-        this.listeners = listeners;
-        this.stream = new ServiceStream(service, vertx, options, link, list);
-        this.traffic = new ServiceTraffic(options.ejection());
+        this.resolver = resolver;
+        this.list = new FollowedList(service, resolver.settings, this::publish);
+        this.stream = new ServiceStream(service, resolver, list);
+        this.traffic = new ServiceTraffic(resolver.options.ejection);
     }
 
     /** Opens the stream if there is a connection, and reads the cache. */
@@ -85,8 +74,8 @@ final class ServiceFeed {
         lastUsedNanos = System.nanoTime();
         Promise<List<ServiceEndpoint>> promise = Promise.promise();
         waiting.add(promise);
-        long timeoutMs = options.firstListTimeout().toMillis();
-        long timer = vertx.setTimer(
+        long timeoutMs = resolver.options.firstListTimeout().toMillis();
+        long timer = resolver.vertx.setTimer(
                 timeoutMs,
                 id -> promise.tryFail(new NoEndpointsException(
                         service, "no agent sent the endpoints of " + service + " within " + timeoutMs + " ms")));
@@ -99,7 +88,7 @@ final class ServiceFeed {
         }
         return promise.future().onComplete(done -> {
             waiting.remove(promise);
-            vertx.cancelTimer(timer);
+            resolver.vertx.cancelTimer(timer);
         });
     }
 
@@ -122,7 +111,7 @@ final class ServiceFeed {
         closed = true;
         stream.close();
         list.close(evicted);
-        listeners.forEach(listener -> listener.closed(this));
+        resolver.listeners.forEach(listener -> listener.closed(this));
         waiting.forEach(promise -> promise.tryFail(closedException()));
     }
 
@@ -131,7 +120,7 @@ final class ServiceFeed {
         current = endpoints;
         traffic.replace(endpoints);
         if (!endpoints.isEmpty()) {
-            listeners.forEach(listener -> listener.hasEndpoints(this));
+            resolver.listeners.forEach(listener -> listener.hasEndpoints(this));
         }
         waiting.forEach(promise -> promise.tryComplete(endpoints));
     }

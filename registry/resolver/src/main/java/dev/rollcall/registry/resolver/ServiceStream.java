@@ -49,11 +49,11 @@ final class ServiceStream {
     /** Number of streams opened so far. Events of earlier streams are ignored. */
     private int streamNumber;
 
-    ServiceStream(String service, Vertx vertx, RollcallOptions options, AgentConnection link, FollowedList list) {
+    ServiceStream(String service, RollcallResolver resolver, FollowedList list) {
         this.service = service;
-        this.vertx = vertx;
-        this.options = options;
-        this.link = link;
+        this.vertx = resolver.vertx;
+        this.options = resolver.options;
+        this.link = resolver.link;
         this.list = list;
     }
 
@@ -85,11 +85,8 @@ final class ServiceStream {
                     request = opened;
                     return opened.send();
                 })
-                .onComplete(response -> handleResponse(number, connection, response), failure -> {
-                    if (number == streamNumber) {
-                        link.disconnect(connection, "request failed: " + failure.getMessage());
-                    }
-                });
+                .onSuccess(response -> handleResponse(number, connection, response))
+                .onFailure(failure -> streamEnded(number, connection, "request failed: " + failure.getMessage()));
     }
 
     /** Called when the connection is closed, and the stream with it. */
@@ -105,11 +102,9 @@ final class ServiceStream {
      * firstListTimeout}.
      */
     boolean isSilent(long nowNanos) {
-        return isOpen
-                && (nowNanos - lastByteNanos > options.silenceTimeout().toNanos()
-                        || (!hasList
-                                && nowNanos - openedNanos
-                                        > options.firstListTimeout().toNanos()));
+        boolean noData = nowNanos - lastByteNanos > options.silenceTimeout().toNanos();
+        long maxWaitNanos = options.firstListTimeout().toNanos();
+        return isOpen && (noData || (!hasList && nowNanos - openedNanos > maxWaitNanos));
     }
 
     /** Closes the stream for good. */
@@ -125,25 +120,22 @@ final class ServiceStream {
             return;
         }
         String type = response.getHeader(HttpHeaders.CONTENT_TYPE);
-        if (response.statusCode() >= 500) {
-            link.disconnect(connection, "status " + response.statusCode());
-            return;
-        }
-        if (response.statusCode() == 401 || response.statusCode() == 403) {
-            reopenLater(
-                    connection,
-                    "status " + response.statusCode()
-                            + ": set a token that may read the service with RollcallOptions.withToken");
-            return;
-        }
-        if (response.statusCode() == 400) {
+        int status = response.statusCode();
+        if (status >= 500) {
+            link.disconnect(connection, "status " + status);
+        } else if (status == 401 || status == 403) {
+            String advice = "set a token that may read the service with RollcallOptions.withToken";
+            reopenLater(connection, "status " + status + ": " + advice);
+        } else if (status == 400) {
             response.body().onSuccess(body -> refused(number, connection, body.toString()));
-            return;
+        } else if (status != 200 || type == null || !type.startsWith(EVENT_STREAM)) {
+            reopenLater(connection, "status " + status + ", content type " + type);
+        } else {
+            readEvents(number, connection, response);
         }
-        if (response.statusCode() != 200 || type == null || !type.startsWith(EVENT_STREAM)) {
-            reopenLater(connection, "status " + response.statusCode() + ", content type " + type);
-            return;
-        }
+    }
+
+    private void readEvents(int number, HttpClientConnection connection, HttpClientResponse response) {
         EventStreamParser parser = new EventStreamParser(EventStream.MAX_EVENT_BYTES, this::handleEvent);
         response.handler(chunk -> {
             if (number != streamNumber) {

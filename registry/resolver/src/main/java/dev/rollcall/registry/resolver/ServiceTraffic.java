@@ -42,13 +42,12 @@ final class ServiceTraffic {
     /** Handles the status of a response from this address. */
     void returned(SocketAddress remote, int status, long nowNanos) {
         connected
-                .computeIfAbsent(
-                        remote,
-                        address -> endpoints.stream()
-                                .filter(endpoint -> endpoint.isAt(address))
-                                .findFirst()
-                                .map(this::health))
+                .computeIfAbsent(remote, this::healthAt)
                 .ifPresent(server -> health.returned(server, status, nowNanos));
+    }
+
+    private Optional<ServerHealth> healthAt(SocketAddress remote) {
+        return endpoints.stream().filter(one -> one.isAt(remote)).findFirst().map(this::health);
     }
 
     private static String key(ServiceEndpoint endpoint) {
