@@ -61,7 +61,7 @@ injection:
   # Whether pods that name no release belong to this one. auto: with a namespaceSelector, or if no other release takes them.
   default: auto
   image: "" # default: the image above
-  # Whether that is the native image, which has no shell and needs less memory. auto: if its name or tag contains "native".
+  # Whether that is the native image, which has no shell and needs less memory. auto: if its name or tag has the word "native".
   native: auto
   # Default: requests of 20m and 128Mi, and a limit of 256Mi; with the native image, 48Mi and 96Mi.
   resources: {}
@@ -101,7 +101,7 @@ sync:
   cluster: kubernetes # must differ between Kubernetes clusters that share a store
   namespaces: [] # default: all
   direction: both # or in, or out
-  expireAfter: 1h
+  expireAfter: 1h # how long its instances stay when no sync runs; at least 15s
   # With auth.enabled: the services or prefixes that it may register, or "*" for all; default: auth.services.
   services: []
   # For a store whose users this release does not create: the user, and a Secret with the key "password".

@@ -79,7 +79,7 @@ With a "user", it needs a volume "rollcall-password" with the file "password".
 
 {{/* Not empty for the native image. Takes "image" and "native". */}}
 {{- define "rollcall.isNative" -}}
-{{- if ternary .native (contains "native" (base (toString .image))) (kindIs "bool" .native) }}true{{ end }}
+{{- if ternary .native (regexMatch "\\bnative\\b" (base (toString .image))) (kindIs "bool" .native) }}true{{ end }}
 {{- end }}
 
 {{/* The value of --join. Takes "join" and "certificates". */}}

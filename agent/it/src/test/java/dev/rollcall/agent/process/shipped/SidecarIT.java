@@ -178,8 +178,6 @@ class SidecarIT {
         assertEquals("48Mi", at(sidecar.spec, "/resources/requests/memory"));
         String status = Files.readString(Path.of("/proc/" + agent.pid() + "/status"));
         assertTrue(Long.parseLong(status.replaceFirst("(?s).*RssAnon:\\s*(\\d+).*", "$1")) < 48 * 1024, status);
-        System.out.println(
-                "MEASURE " + status.lines().filter(l -> l.startsWith("Rss")).toList());
     }
 
     @Test
