@@ -47,12 +47,22 @@ final class SyncProcess {
         Sync sync = loop.call(() -> Future.succeededFuture(
                         new Sync(loop, client, new EtcdKeyValue(new EtcdClient(vertx, backend)), options)))
                 .await();
-        Runtime.getRuntime()
-                .addShutdownHook(new Thread(() -> loop.call(sync::close).await(), "sync-shutdown"));
+
         if (listen != null) {
             loop.call(() -> serve(vertx, listen, sync.status())).await();
         }
-        new ClusterWatch(client, options, sync).run();
+        Runnable stop = () -> {
+            loop.call(sync::close).await();
+            // As for an agent, SIGTERM is a normal end.
+            Runtime.getRuntime().halt(0);
+        };
+        Thread hook = new Thread(stop, "sync-shutdown");
+        Runtime.getRuntime().addShutdownHook(hook);
+        try {
+            new ClusterWatch(client, options, sync).run();
+        } finally {
+            Runtime.getRuntime().removeShutdownHook(hook);
+        }
     }
 
     private static Future<HttpServer> serve(Vertx vertx, Authority address, SyncStatus status) {

@@ -52,7 +52,7 @@ final class SyncedCluster implements AutoCloseable {
 
         void stop() throws Exception {
             command.signal("TERM");
-            command.exitCode();
+            assertEquals(0, command.exitCode());
         }
     }
 
