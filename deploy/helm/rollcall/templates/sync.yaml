@@ -52,6 +52,21 @@ subjects:
   - { kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote $.Release.Namespace }} }
 {{- end }}
 ---
+# Prometheus finds the replicas by the DNS records of this Service.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "rollcall.syncLabels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "rollcall.syncLabels" . | nindent 4 }}
+  ports:
+    - { name: metrics, port: 2381 }
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
