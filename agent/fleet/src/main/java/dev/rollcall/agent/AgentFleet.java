@@ -131,7 +131,7 @@ public final class AgentFleet {
 
     private Future<?> start(AgentConfig config, int number) {
         Metrics metrics = new Metrics();
-        AgentRole role = new ClientRole(vertx, config);
+        AgentRole role = ClientRole.of(vertx, config);
         StatusProbes probes = new StatusProbes(vertx, ClientOptions.DEFAULT, connection -> connection);
         DnsServer dns = new DnsServer(config.discovery().dns(), metrics);
         Discovery discovery = new Discovery(vertx, config, metrics, dns, List.of(), role, probes, Long.MAX_VALUE);

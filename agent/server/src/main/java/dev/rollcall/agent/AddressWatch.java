@@ -17,21 +17,20 @@ final class AddressWatch {
     private static final Logger log = LoggerFactory.getLogger(AddressWatch.class);
     private static final long INTERVAL_MS = 1_000;
 
-    private final Vertx vertx;
     private final AgentConfig config;
     private final Member member;
     private final Consumer<@Nullable String> listener;
     private @Nullable String lastAddress;
     private boolean warned;
 
-    AddressWatch(Vertx vertx, AgentConfig config, Member member, Consumer<@Nullable String> listener) {
-        this.vertx = vertx;
+    AddressWatch(AgentConfig config, Member member, Consumer<@Nullable String> listener) {
+
         this.config = config;
         this.member = member;
         this.listener = listener;
     }
 
-    void start() {
+    void start(Vertx vertx) {
         vertx.runOnContext(v -> {
             check();
             vertx.setPeriodic(INTERVAL_MS, id -> check());

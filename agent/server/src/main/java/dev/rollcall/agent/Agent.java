@@ -207,7 +207,7 @@ public final class Agent {
         AgentRole role = switch (config.identity().role()) {
             case VOTER -> new VoterRole(vertx, config, metrics, this::exitRemoved, recovery);
             case AUTO -> new AutoRole(vertx, config, metrics, configuredVoter);
-            case CLIENT -> new ClientRole(vertx, config);
+            case CLIENT -> ClientRole.of(vertx, config);
         };
         StatusProbes probes = new StatusProbes(
                 vertx,

@@ -70,7 +70,7 @@ public final class AppCdsTraining {
      */
     public static void main(String[] args) throws Exception {
         if (args[0].equals(STORE)) {
-            exitWithParent();
+            startDaemon("parent-watch", AppCdsTraining::exitWithParent);
             Main.main(Arrays.copyOfRange(args, 1, args.length));
             return;
         }
@@ -99,18 +99,19 @@ public final class AppCdsTraining {
 
     /** Ends this process with its parent: standard input is a pipe from the parent, which closes when the parent exits. */
     private static void exitWithParent() {
-        Thread watch = new Thread(
-                () -> {
-                    try {
-                        System.in.transferTo(OutputStream.nullOutputStream());
-                    } catch (IOException e) {
-                        // A broken pipe also means that the parent has exited.
-                    }
-                    Runtime.getRuntime().halt(1);
-                },
-                "parent-watch");
-        watch.setDaemon(true);
-        watch.start();
+
+        try {
+            System.in.transferTo(OutputStream.nullOutputStream());
+        } catch (IOException e) {
+            // A broken pipe also means that the parent has exited.
+        }
+        Runtime.getRuntime().halt(1);
+    }
+
+    private static void startDaemon(String name, Runnable task) {
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        thread.start();
     }
 
     private static List<String> voterFlags(Path directory, String clientUrls, String peerUrl) {
@@ -158,14 +159,12 @@ public final class AppCdsTraining {
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .start();
+        List<String> flags = List.of(
+                "--join=127.0.0.1:" + voterPort,
+                "--listen-client-urls=" + url(port),
+                "--data-dir=" + directory.resolve("client"));
         try {
-            runUntilReady(
-                    List.of(
-                            "--join=127.0.0.1:" + voterPort,
-                            "--listen-client-urls=" + url(port),
-                            "--data-dir=" + directory.resolve("client")),
-                    port,
-                    dnsPort);
+            runUntilReady(flags, port, dnsPort);
         } finally {
             store.destroyForcibly();
         }
@@ -176,9 +175,7 @@ public final class AppCdsTraining {
         List<String> flags = new ArrayList<>(roleFlags);
         flags.add("--dns-listen=127.0.0.1:" + dnsPort);
         PrintStream discard = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
-        Thread agent = new Thread(() -> new Main(Map.of(), discard, discard, Main::runAgent).run(flags), "training");
-        agent.setDaemon(true);
-        agent.start();
+        startDaemon("training", () -> new Main(Map.of(), discard, discard, Main::runAgent).run(flags));
         long deadline = System.nanoTime() + READY_TIMEOUT_NANOS;
         while (!succeeds(port, "GET /readyz", "")) {
             require(System.nanoTime() - deadline < 0, "the start");
@@ -198,11 +195,9 @@ public final class AppCdsTraining {
     private static boolean canDiscover(int port) {
         boolean succeeded = true;
         for (int i = 0; i < SERVICES; i++) {
-            succeeded &= succeeds(
-                    port,
-                    "PUT /v1/agent/service/register",
-                    "{\"Name\":\"s\",\"ID\":\"" + i + "\",\"Address\":\"127.0.0.1\",\"Port\":" + port
-                            + ",\"Check\":{\"TTL\":\"1m\",\"Status\":\"passing\"}}");
+            String service = "{\"Name\":\"s\",\"ID\":\"" + i + "\",\"Address\":\"127.0.0.1\",\"Port\":" + port
+                    + ",\"Check\":{\"TTL\":\"1m\",\"Status\":\"passing\"}}";
+            succeeded &= succeeds(port, "PUT /v1/agent/service/register", service);
         }
         return succeeded
                 && succeeds(port, "PUT /v1/agent/check/fail/service:0", "")
@@ -268,14 +263,10 @@ public final class AppCdsTraining {
             RequestOp get = TxnParts.get(RangeRequest.newBuilder().setKey(key));
             switch (sent++ % 4) {
                 case 0 -> send(EtcdMethod.RANGE, get.getRequestRange());
-                case 1 ->
-                    send(
-                            EtcdMethod.TXN,
-                            TxnRequest.newBuilder()
-                                    .addCompare(TxnParts.modifiedAt(key, 0))
-                                    .addSuccess(put)
-                                    .addFailure(get)
-                                    .build());
+                case 1 -> {
+                    TxnRequest.Builder txn = TxnRequest.newBuilder().addCompare(TxnParts.modifiedAt(key, 0));
+                    send(EtcdMethod.TXN, txn.addSuccess(put).addFailure(get).build());
+                }
                 default -> send(EtcdMethod.PUT, put.getRequestPut());
             }
         }

@@ -104,7 +104,7 @@ final class AutoRole implements AgentRole {
         this.metrics = metrics.scope();
         this.missingVote = new MissingVote(
                 config.identity().name(), config.cluster().voters().count(), configuredVoter, ownIds);
-        this.client = new ClientRole(vertx, config, others(config), ownIds::contains);
+        this.client = ClientRole.of(vertx, config, others(config), ownIds::contains);
         // Above the choice of the member, so that waiting locks and observers continue when it changes.
         this.backend = new ConcurrencyBackend(vertx, new CurrentBackend(client.backend()));
         this.ownBackend = new ConcurrencyBackend(vertx, new CurrentBackend(client.ownBackend()));
@@ -152,11 +152,9 @@ final class AutoRole implements AgentRole {
             }
             // Two agents without a store must not forward to each other. The other agent finds the members in this
             // list.
-            return method == EtcdMethod.MEMBER_LIST && !members.isEmpty()
-                    ? Future.succeededFuture(MemberListResponse.newBuilder()
-                            .addAllMembers(members)
-                            .build()
-                            .toByteArray())
+            MemberListResponse.Builder list = MemberListResponse.newBuilder().addAllMembers(members);
+            return method == EtcdMethod.MEMBER_LIST && list.getMembersCount() > 0
+                    ? Future.succeededFuture(list.build().toByteArray())
                     : Future.failedFuture(EtcdError.NOT_SUPPORTED_FOR_LEARNER.exception());
         }
 
@@ -361,12 +359,8 @@ final class AutoRole implements AgentRole {
 
     private String zone() {
         String own = config.discovery().zone();
-        return !own.isEmpty()
-                ? own
-                : config.discovery().services().stream()
-                        .map(ServiceDefinition::zone)
-                        .findFirst()
-                        .orElse("");
+        List<ServiceDefinition> services = config.discovery().services();
+        return own.isEmpty() && !services.isEmpty() ? services.get(0).zone() : own;
     }
 
     private static <T> T await(Future<T> future) throws InterruptedException, ExecutionException, TimeoutException {

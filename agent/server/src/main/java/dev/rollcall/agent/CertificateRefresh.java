@@ -15,18 +15,17 @@ final class CertificateRefresh {
     static void start(Vertx vertx, List<TlsCredentials> all, List<WatchedFile<?>> files, Metrics metrics) {
         for (TlsCredentials credentials : all) {
             if (!Double.isNaN(credentials.daysUntilExpiry())) {
+                String[] label = {"use", credentials.name()};
                 metrics.gauge(
                         "rollcall_certificate_expiry_days",
                         "Days until the certificate of a port or client expires; negative afterwards.",
                         credentials::daysUntilExpiry,
-                        "use",
-                        credentials.name());
+                        label);
                 metrics.gauge(
                         "rollcall_certificate_expires_soon",
                         "1 if the certificate has to be replaced: a third of its lifetime or less is left, and less than 30 days.",
                         () -> credentials.expiresSoon() ? 1 : 0,
-                        "use",
-                        credentials.name());
+                        label);
             }
         }
         if (!all.isEmpty() || !files.isEmpty()) {

@@ -19,70 +19,46 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** The role of an agent without a store: forwards all calls to members. */
-final class ClientRole implements AgentRole {
-    private final Vertx vertx;
-    private final Upstream upstream;
-    private final Backend backend;
-    private final Backend ownBackend;
-    private final MemberDiscovery members;
-    private final @Nullable AuthenticatedBackend login;
-    private final boolean hasServices;
-
-    ClientRole(Vertx vertx, AgentConfig config) {
-        this(
-                vertx,
-                config,
-                config.cluster().join().stream().map(Endpoint::parse).toList(),
-                id -> false);
+record ClientRole(
+        Vertx vertx,
+        Upstream connection,
+        MemberDiscovery members,
+        Backend backend,
+        Backend ownBackend,
+        @Nullable AuthenticatedBackend login,
+        boolean needsUser)
+        implements AgentRole {
+    static ClientRole of(Vertx vertx, AgentConfig config) {
+        List<String> join = config.cluster().join();
+        return of(vertx, config, join.stream().map(Endpoint::parse).toList(), id -> false);
     }
 
     /**
      * @param known members or other agents
      * @param isSelf whether a member id is one of this agent
      */
-    ClientRole(Vertx vertx, AgentConfig config, List<Endpoint> known, LongPredicate isSelf) {
-        this.vertx = vertx;
-        this.hasServices = !config.discovery().services().isEmpty();
+    static ClientRole of(Vertx vertx, AgentConfig config, List<Endpoint> known, LongPredicate isSelf) {
+        boolean hasServices = !config.discovery().services().isEmpty();
         ClientOptions options =
                 ClientOptions.DEFAULT.withTls(config.tls().members()).forForwarding();
-        this.upstream = new Upstream(vertx, known, options, new Random());
+        Upstream upstream = new Upstream(vertx, known, options, new Random());
         // The guard shares the token of the member list, so that a failover needs no login.
         Backend asAgent = AgentRole.as(config.auth().agent(), upstream);
-        StoreGuard guard = new StoreGuard(
-                vertx, upstream, known, to -> asAgent instanceof AuthenticatedBackend user ? user.via(to) : to);
+        AuthenticatedBackend login = asAgent instanceof AuthenticatedBackend user ? user : null;
+        StoreGuard guard = new StoreGuard(vertx, upstream, known, to -> login == null ? to : login.via(to));
         upstream.admitBy(guard);
-        this.members = new MemberDiscovery(vertx, upstream, asAgent, guard, isSelf);
+        MemberDiscovery members = new MemberDiscovery(vertx, upstream, asAgent, guard, isSelf);
         // A member closes a connection whose responses are not read in time, which clients can cause.
         Backend ofClients = upstream.fork();
-        this.login = asAgent instanceof AuthenticatedBackend user ? user : null;
-        this.backend =
+        Backend backend =
                 new ConcurrencyBackend(vertx, login == null ? ofClients : new CertificateForwarding(ofClients, login));
-        this.ownBackend = new ConcurrencyBackend(vertx, upstream);
-    }
-
-    @Override
-    public Backend backend() {
-        return backend;
-    }
-
-    @Override
-    public Backend ownBackend() {
-        return ownBackend;
-    }
-
-    @Override
-    public @Nullable AuthenticatedBackend login() {
-        return login;
-    }
-
-    @Override
-    public boolean needsUser() {
-        return hasServices;
+        Backend own = new ConcurrencyBackend(vertx, upstream);
+        return new ClientRole(vertx, upstream, members, backend, own, login, hasServices);
     }
 
     @Override
     public Future<Long> dataAgeMs() {
-        return upstream.dataAgeMs();
+        return connection.dataAgeMs();
     }
 
     @Override
@@ -98,12 +74,12 @@ final class ClientRole implements AgentRole {
 
     @Override
     public void stop() {
-        upstream.close();
+        connection.close();
     }
 
     @Override
     public void followAddress(Consumer<@Nullable String> listener) {
-        new UpstreamAddress(vertx, upstream, members::members, listener).start();
+        new UpstreamAddress(vertx, connection, members::members, listener).start();
     }
 
     @Override
@@ -113,6 +89,6 @@ final class ClientRole implements AgentRole {
 
     @Override
     public String upstream() {
-        return upstream.currentEndpoint().toString();
+        return connection.currentEndpoint().toString();
     }
 }

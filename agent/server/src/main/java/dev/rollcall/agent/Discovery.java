@@ -1,6 +1,7 @@
 package dev.rollcall.agent;
 
 import dev.rollcall.agent.access.AccessPolicy;
+import dev.rollcall.agent.access.AgentUsers;
 import dev.rollcall.agent.access.Gate;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.catalog.Catalog;
@@ -28,12 +29,14 @@ import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.agent.runtime.RuntimeFiles;
 import dev.rollcall.agent.xds.XdsService;
 import dev.rollcall.net.heap.HeapPool;
 import dev.rollcall.net.heap.HeapPool.Part;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.history.History;
@@ -51,6 +54,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -116,10 +120,14 @@ final class Discovery {
         String agentId = config.identity().agentId();
         String datacenter = config.discovery().datacenter();
         boolean mayHoldStore = config.identity().role() != ConfiguredRole.CLIENT;
-        HeapShares heap = HeapShares.ofThisProcess();
-        OwnUsers users = new OwnUsers(role, config.auth());
-        this.own = users.agent();
-        this.gate = new Gate(vertx, policy(config), users.users(), metrics);
+
+        OwnUsers users = OwnUsers.of(role, config.auth());
+        AgentUsers ofAgent = users.users();
+        this.own = ofAgent.agent();
+        boolean userNames = config.tls().userNames();
+        AccessPolicy policy =
+                new AccessPolicy(config.auth().anonymous(), config.auth().readPermission(), userNames);
+        this.gate = new Gate(vertx, policy, ofAgent, metrics);
         this.capacity =
                 new RegistryCapacity(agentId, role::holdsStore, () -> registry().table());
         KeyValue store = new EtcdKeyValue(new EtcdClient(vertx, capacity.guard(own)), role::dataAgeMs, role::spreadMs);
@@ -128,47 +136,30 @@ final class Discovery {
                 ? store
                 : new EtcdKeyValue(new EtcdClient(vertx, ofLookups), role::dataAgeMs, role::spreadMs);
         this.registry = registry(vertx, config, store, lookups);
-        users.users()
-                .authentication()
-                .listen(enabled ->
-                        registry.services().setAgentUser(enabled ? users.users().name() : ""));
-        limitTable(registry.table(), config, role);
-        this.catalog = catalog(vertx, config, role, users, registry.table());
+        ofAgent.authentication().listen(enabled -> registry.services().setAgentUser(enabled ? ofAgent.name() : ""));
+        EndpointTable table = registry.table();
+        limitTable(table, config, role);
+        this.catalog = catalog(vertx, config, role, users, table);
         HeapPool pool = HeapPool.ofThisProcess();
-        pool.add(Part.TABLE, registry.table()::heapBytes);
+        pool.add(Part.TABLE, table::heapBytes);
         pool.add(Part.REGISTRATIONS, registry.services()::heapBytes);
         pool.add(Part.CATALOG, () -> catalog.status().bytes());
-        this.history = new History(vertx, store, agentId, mayHoldStore, registry.table());
+        this.history = new History(vertx, store, agentId, mayHoldStore, table);
         MemberList members = new MemberList(own, probes);
         LocalNode node = registry.services().node();
         node.configure(configured.node())
                 .onFailure(cause -> log.error(
                         "the configured metadata and checks of the node are not in use: {}", cause.getMessage()));
         Supplier<Nodes.Host> self = () -> new Nodes.Host(agentId, hostAddress, Nodes.Agent.ALIVE, node.state(), 0);
-        this.operations = new RemoteOperations(
-                vertx,
-                config,
-                role,
-                registry,
-                history,
-                new RemoteOperations.Stores(store, lookups, members::get),
-                self,
-                gate,
-                metrics);
+        RemoteOperations.Stores stores = new RemoteOperations.Stores(store, lookups, members::get);
+        this.operations = new RemoteOperations(vertx, config, role, registry, history, stores, self, gate, metrics);
         // Blocking queries and event streams leave an eighth of the connections to other requests.
         long maxWaiting = maxConnections - maxConnections / 8;
         BlockingQueries blockingQueries = new BlockingQueries((int) Math.min(BlockingQueries.MAX, maxWaiting));
+        NodeChecks checks = new NodeChecks(operations.nodes(), self, registry.services());
+        long valueBytes = HeapShares.ofThisProcess().consulValueBytes();
         this.consulKeys = new KvRoutes(
-                vertx,
-                gate,
-                users.consul(),
-                registry.table(),
-                catalog,
-                new NodeChecks(operations.nodes(), self, registry.services()),
-                agentId,
-                datacenter,
-                blockingQueries,
-                heap.consulValueBytes());
+                vertx, gate, users.consul(), table, catalog, checks, agentId, datacenter, blockingQueries, valueBytes);
         AgentInfo info = info(config, role, self, members);
         this.routes = routes(config, role, info, blockingQueries, maxWaiting, new LimitMetrics(metrics));
         xdsMetrics(metrics);
@@ -182,41 +173,28 @@ final class Discovery {
             BlockingQueries blockingQueries,
             long maxWaiting,
             LimitMetrics limits) {
+        EndpointTable table = registry.table();
+        Registrar registrar = operations.registrar();
+        NodeList nodes = operations.nodes();
+        var names = dns.serve(table, catalog.names(nodes), info.datacenter(), gate.readableByDns(vertx));
+        AgentView view = new AgentView(
+                info.name(),
+                config.identity().role().name().toLowerCase(Locale.ROOT),
+                role::upstream,
+                role::holdsStore,
+                detailed -> xds == null ? null : xds.describe(detailed));
         DiscoveryRoutes lists = new DiscoveryRoutes(
-                registry,
-                operations.registrar(),
-                catalog,
-                dns.serve(
-                        registry.table(),
-                        catalog.names(operations.nodes()),
-                        info.datacenter(),
-                        gate.readableByDns(vertx)),
-                new AgentView(
-                        info.name(),
-                        config.identity().role().name().toLowerCase(Locale.ROOT),
-                        role::upstream,
-                        role::holdsStore,
-                        detailed -> xds == null ? null : xds.describe(detailed)),
-                DiscoveryRoutes.Limits.of(maxWaiting),
-                gate);
+                registry, registrar, catalog, names, view, DiscoveryRoutes.Limits.of(maxWaiting), gate);
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader(), gate);
         ConsulRoutes consul = new ConsulRoutes(
-                registry,
-                operations.registrar(),
-                operations.external(),
-                operations.nodes(),
-                catalog,
-                info,
-                blockingQueries,
-                gate);
-
+                registry, registrar, operations.external(), nodes, catalog, info, blockingQueries, gate);
         limits.discovery(lists, registry.services().checkProblems());
         limits.consul(consul, consulKeys, blockingQueries);
         limits.history(history, historyRoutes);
         limits.catalog(catalog);
-        limits.table(registry.table());
-        limits.capacity(registry.table(), capacity, role::holdsStore);
-        limits.protection(registry.table());
+        limits.table(table);
+        limits.capacity(table, capacity, role::holdsStore);
+        limits.protection(table);
         lookups.addAll(List.of(lists.lookup(), consul.lookup()));
         return List.of(
                 lists::mountOn,
@@ -243,23 +221,13 @@ final class Discovery {
                 () -> xds == null ? 0 : (double) xds.rejections());
     }
 
-    private static AccessPolicy policy(AgentConfig config) {
-        return new AccessPolicy(
-                config.auth().anonymous(),
-                config.auth().readPermission(),
-                config.tls().userNames());
-    }
-
     private static Catalog catalog(
             Vertx vertx, AgentConfig config, AgentRole role, OwnUsers users, EndpointTable table) {
         HeapShares heap = HeapShares.ofThisProcess();
-        return new Catalog(
-                vertx,
-                table,
-                config.discovery().catalog(),
-                heap.catalogBytes() / Catalog.INSTANCE_BYTES,
-                new VoterClient(
-                        vertx, role::upstream, config.tls().members(), heap.forwardedQueries(), users::lookupToken));
+        VoterClient voter = new VoterClient(
+                vertx, role::upstream, config.tls().members(), heap.forwardedQueries(), users.lookupToken());
+        long maxInstances = heap.catalogBytes() / Catalog.INSTANCE_BYTES;
+        return new Catalog(vertx, table, config.discovery().catalog(), maxInstances, voter);
     }
 
     private static AgentInfo info(AgentConfig config, AgentRole role, Supplier<Nodes.Host> self, MemberList members) {
@@ -287,19 +255,16 @@ final class Discovery {
     }
 
     private static Registry registry(Vertx vertx, AgentConfig config, KeyValue store, KeyValue lookups) {
-        return Registry.create(
-                vertx,
-                store,
-                HostLookup.ofAll(HostResolver.ofChecks(vertx, checks(config) + RUNTIME_CHECKS)::resolveAll),
-                new AgentIdentity(config.identity().agentId(), System.currentTimeMillis()),
-                new LocalServicesOptions(
-                        config.discovery().services(),
-                        config.discovery().drainDelay(),
-                        config.storage().dataDir().resolve(SAVED_SERVICES),
-                        config.discovery().scriptChecks()),
-                config.discovery().protection()
-                        ? EndpointTable.withProtection(vertx, lookups, HostResolver.ofSuspects(vertx)::resolve)
-                        : new EndpointTable(vertx, lookups));
+        AgentConfig.Discovery settings = config.discovery();
+        HostLookup hosts = HostLookup.ofAll(HostResolver.ofChecks(vertx, checks(config) + RUNTIME_CHECKS)::resolveAll);
+        AgentIdentity self = new AgentIdentity(config.identity().agentId(), System.currentTimeMillis());
+        Path saved = config.storage().dataDir().resolve(SAVED_SERVICES);
+        LocalServicesOptions options =
+                new LocalServicesOptions(settings.services(), settings.drainDelay(), saved, settings.scriptChecks());
+        EndpointTable table = settings.protection()
+                ? EndpointTable.withProtection(vertx, lookups, HostResolver.ofSuspects(vertx)::resolve)
+                : new EndpointTable(vertx, lookups);
+        return Registry.create(vertx, store, hosts, self, options, table);
     }
 
     /** Returns the number of configured health checks. */
@@ -367,12 +332,8 @@ final class Discovery {
     private synchronized XdsService xds() {
         XdsService running = xds;
         if (running == null) {
-            running = new XdsService(
-                    vertx,
-                    registry.table(),
-                    catalog,
-                    gate,
-                    XdsService.Limits.of(HeapShares.ofThisProcess().xdsBytes()));
+            long maxBytes = HeapShares.ofThisProcess().xdsBytes();
+            running = new XdsService(vertx, registry.table(), catalog, gate, XdsService.Limits.of(maxBytes));
             xds = running;
             HeapPool.ofThisProcess().add(Part.XDS, running::bytes);
         }
@@ -397,13 +358,11 @@ final class Discovery {
 
     /** Drains and deregisters the services and leaves the list of agents, or hands them over. Never fails. */
     Future<Void> stop() {
-        Future<?> announced = RuntimeFiles.find(System.getenv("RUNTIME_DIRECTORY"), HANDOVER_FILE)
-                        .isEmpty()
+        List<Path> requests = RuntimeFiles.find(System.getenv("RUNTIME_DIRECTORY"), HANDOVER_FILE);
+        Handover handover = registry.services().handover();
+        Future<?> announced = requests.isEmpty()
                 ? Future.succeededFuture()
-                : registry.services()
-                        .handover()
-                        .announce(Handover.DEFAULT_TIME)
-                        .onFailure(cause -> log.warn("{}", cause.getMessage()));
+                : handover.announce(Handover.DEFAULT_TIME).onFailure(cause -> log.warn("{}", cause.getMessage()));
         return announced
                 .transform(done -> Future.join(operations.stop(), registry.stop()))
                 .mapEmpty();

@@ -222,24 +222,18 @@ record LimitMetrics(Metrics metrics) {
     /** Metrics of snapshots by processing step. */
     void snapshots(SnapshotCounts counts) {
         for (SnapshotCounts.Step step : SnapshotCounts.Step.values()) {
-            String label = step.name().toLowerCase(Locale.ROOT);
+            String[] label = {"step", step.name().toLowerCase(Locale.ROOT)};
             metrics.functionCounter(
                     "rollcall_snapshots_total",
                     "Snapshots by step: copied, sent, received and prepared for installation.",
                     () -> counts.done(step),
-                    "step",
                     label);
             metrics.functionCounter(
-                    "rollcall_snapshot_bytes_total",
-                    "Size of snapshots by step.",
-                    () -> counts.bytes(step),
-                    "step",
-                    label);
+                    "rollcall_snapshot_bytes_total", "Size of snapshots by step.", () -> counts.bytes(step), label);
             metrics.functionCounter(
                     "rollcall_snapshot_seconds_total",
                     "Duration of snapshot processing by step.",
                     () -> counts.seconds(step),
-                    "step",
                     label);
         }
     }

@@ -15,40 +15,41 @@ import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The backends with which an agent calls the store as its own users. */
-final class OwnUsers {
+/**
+ * The backends with which an agent calls the store as its own users.
+ *
+ * @param lookups reads the services; null if the user of the agent does
+ * @param lookupToken returns the token with which the services are read
+ */
+record OwnUsers(
+        AgentUsers users, @Nullable Backend lookups, Supplier<@Nullable String> lookupToken, KvRoutes.Stores consul) {
     private static final Caller VOTER =
             new Caller(Caller.Kind.AGENT, Caller.AGENT.address(), null, TokenFormats.VOTER_USER);
 
-    private final AgentUsers users;
-    private final @Nullable AuthenticatedBackend agentLogin;
-    private final @Nullable AuthenticatedBackend readerLogin;
-    private final @Nullable EitherUser lookups;
-    private final KvRoutes.Stores consul;
-
-    OwnUsers(AgentRole role, AgentConfig.Auth config) {
+    static OwnUsers of(AgentRole role, AgentConfig.Auth config) {
         AgentConfig.Credentials user = config.agent();
         Backend agent = agent(role, user);
         Backend reader = config.reader() == null ? null : AgentRole.as(config.reader(), role.ownBackend());
-        this.agentLogin = agent instanceof AuthenticatedBackend login ? login : null;
-        this.readerLogin = reader instanceof AuthenticatedBackend login ? login : null;
         AuthenticationState state =
                 new AuthenticationState(user != null || Boolean.TRUE.equals(role.requiresAuthentication()));
-        Backend observed = state.observe(
-                agent,
-                role::isPublished,
-                role::requiresAuthentication,
-                () -> agentLogin == null ? null : agentLogin.token());
-        this.users = new AgentUsers(
+        Backend observed = state.observe(agent, role::isPublished, role::requiresAuthentication, () -> token(agent));
+        AgentUsers users = new AgentUsers(
                 state, user == null ? TokenFormats.VOTER_USER : user.user(), observed, reader, role.backend());
-        this.lookups = reader == null ? null : new EitherUser(observed, reader);
-        this.consul = new KvRoutes.Stores(
+        EitherUser lookups = reader == null ? null : new EitherUser(observed, reader);
+        KvRoutes.Stores consul = new KvRoutes.Stores(
                 role.backend(),
                 AgentRole.as(config.reader() == null ? user : config.reader(), role.backend()),
                 reader != null,
                 reader == null ? List.of(agent) : List.of(agent, reader));
+        return new OwnUsers(
+                users, lookups, () -> token(lookups == null || lookups.usesFirst() ? agent : reader), consul);
+    }
+
+    private static @Nullable String token(@Nullable Backend backend) {
+        return backend instanceof AuthenticatedBackend login ? login.token() : null;
     }
 
     /** A member is trusted, so that a voter needs no password. The name does not leave this process. */
@@ -75,30 +76,5 @@ final class OwnUsers {
             return token.recover(cause -> Future.failedFuture(EtcdError.USER_EMPTY.exception()));
         });
         return new AuthenticatedBackend(withLocalLogin, TokenFormats.VOTER_USER, "");
-    }
-
-    AgentUsers users() {
-        return users;
-    }
-
-    Backend agent() {
-        return users.agent();
-    }
-
-    /** Returns the backend that reads the services; null if that is {@link #agent}. */
-    @Nullable
-    Backend lookups() {
-        return lookups;
-    }
-
-    /** Returns the token with which the services are read. */
-    @Nullable
-    String lookupToken() {
-        AuthenticatedBackend login = lookups == null || lookups.usesFirst() ? agentLogin : readerLogin;
-        return login == null ? null : login.token();
-    }
-
-    KvRoutes.Stores consul() {
-        return consul;
     }
 }

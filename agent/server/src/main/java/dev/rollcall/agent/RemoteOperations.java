@@ -95,19 +95,12 @@ final class RemoteOperations {
         AbandonedImports imports = new AbandonedImports(loop, stores.own());
         history.whileRecorder(elected -> imports.start(), imports::stop);
         AgentConfig.Credentials user = config.auth().agent();
-        this.presence = new Presence(
-                registry.services(),
-                table,
-                new Presence.Self(
-                        user == null ? "" : user.user(),
-                        config.discovery().zone(),
-                        Version.ROLLCALL,
-                        () -> role.holdsStore() ? "voter" : "client"));
-        this.registrar = new Registrar(
-                registry,
-                new InstanceRequests(loop, reader, registry.services(), table),
-                config.identity().agentId(),
-                config.discovery().zone());
+        String zone = config.discovery().zone();
+        Supplier<String> roleName = () -> role.holdsStore() ? "voter" : "client";
+        Presence.Self listed = new Presence.Self(user == null ? "" : user.user(), zone, Version.ROLLCALL, roleName);
+        this.presence = new Presence(registry.services(), table, listed);
+        InstanceRequests requests = new InstanceRequests(loop, reader, registry.services(), table);
+        this.registrar = new Registrar(registry, requests, config.identity().agentId(), zone);
         Supplier<Future<JsonArray>> members = () -> membersAreAgents()
                 .compose(yes -> yes ? stores.members().get() : Future.succeededFuture(new JsonArray()));
         this.agentRoutes = new AgentListRoutes(

@@ -171,8 +171,7 @@ final class SnapshotFiles {
     private static int execute(
             boolean status, List<String> words, Progress progress, PrintStream out, PrintStream err) {
         try {
-            out.append(status ? status(words, progress, err) : restore(words, progress, err))
-                    .append('\n');
+            out.append((status ? status(words, progress, err) : restore(words, progress, err)) + "\n");
             return 0;
         } catch (ConfigException e) {
             err.append("rollcall: " + e.getMessage() + ", see rollcall snapshot " + (status ? "status" : "restore")

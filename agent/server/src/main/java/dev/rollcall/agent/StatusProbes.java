@@ -44,12 +44,11 @@ final class StatusProbes implements StatusProbe {
             return Future.failedFuture(e);
         }
         if (clients.size() > MAX_CLIENTS) {
-            List<Client> old = List.copyOf(clients.values());
+            List<EndpointClient> old =
+                    clients.values().stream().map(Client::connection).toList();
             clients.clear();
             // By then their calls in flight have completed or timed out.
-            vertx.setTimer(
-                    CLOSE_AFTER_MS,
-                    id -> old.forEach(client -> client.connection().close()));
+            vertx.setTimer(CLOSE_AFTER_MS, id -> old.forEach(EndpointClient::close));
         }
         return clients.computeIfAbsent(endpoint, this::connect)
                 .backend()

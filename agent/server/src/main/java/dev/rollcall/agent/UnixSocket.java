@@ -21,9 +21,10 @@ final class UnixSocket {
      * @throws StartException if a process listens on the socket, or the file is not a socket
      */
     static void prepare(Vertx vertx, Path path) {
+        String failed = "cannot listen on unix://" + path + ": ";
         if (!vertx.isNativeTransportEnabled()) {
-            throw new StartException("cannot listen on unix://" + path + ": Netty's native transport is not available: "
-                    + vertx.unavailableNativeTransportCause());
+            throw new StartException(
+                    failed + "Netty's native transport is not available: " + vertx.unavailableNativeTransportCause());
         }
         if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
             return;
@@ -31,15 +32,14 @@ final class UnixSocket {
         try {
             if (!Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
                     .isOther()) {
-                throw new StartException("cannot listen on unix://" + path + ": the file is not a socket");
+                throw new StartException(failed + "the file is not a socket");
             }
             if (isListening(path)) {
-                throw new StartException(
-                        "cannot listen on unix://" + path + ": the socket is in use by another process");
+                throw new StartException(failed + "the socket is in use by another process");
             }
             Files.delete(path);
         } catch (IOException e) {
-            throw new StartException("cannot listen on unix://" + path + ": " + e, e);
+            throw new StartException(failed + e, e);
         }
     }
 

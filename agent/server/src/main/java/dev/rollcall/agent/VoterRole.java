@@ -86,12 +86,9 @@ final class VoterRole implements AgentRole {
                 limits(config.limits(), config.cluster().timing().electionMs()),
                 config.auth().clients());
         this.withLocks = new ConcurrencyBackend(vertx, backend);
-        this.compactor = new AutoCompactor(
-                config.storage().autoCompaction(),
-                member.state().kv(),
-                member.info(),
-                member.proposer(),
-                System::nanoTime);
+        var compaction = config.storage().autoCompaction();
+        this.compactor =
+                new AutoCompactor(compaction, member.state().kv(), member.info(), member.proposer(), System::nanoTime);
         BackupConfig backup = config.storage().backups();
         this.backups =
                 backup == null ? null : new Backups(backup, config.identity().name(), member, metrics);
@@ -268,6 +265,6 @@ final class VoterRole implements AgentRole {
 
     @Override
     public void followAddress(Consumer<@Nullable String> listener) {
-        new AddressWatch(vertx, config, member, listener).start();
+        new AddressWatch(config, member, listener).start(vertx);
     }
 }

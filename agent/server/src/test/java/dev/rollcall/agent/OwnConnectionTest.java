@@ -84,7 +84,7 @@ class OwnConnectionTest {
                 ConfigLoader.load(new String[] {"--role=" + name, join, "--data-dir=" + directory}, Map.of());
         AgentRole role = name.equals("auto")
                 ? new AutoRole(server.vertx(), config, new Metrics(), false)
-                : new ClientRole(server.vertx(), config);
+                : ClientRole.of(server.vertx(), config);
         server.closeLater(() -> {
             role.stop();
             return Future.succeededFuture();

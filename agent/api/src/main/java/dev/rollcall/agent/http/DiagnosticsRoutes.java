@@ -60,10 +60,8 @@ public final class DiagnosticsRoutes {
     }
 
     private static void refuse(RoutingContext context, Throwable cause) {
-        Problem.send(
-                context,
-                cause instanceof RejectedException rejected ? rejected.status() : 500,
-                String.valueOf(cause.getMessage()));
+        int status = cause instanceof RejectedException rejected ? rejected.status() : 500;
+        Problem.send(context, status, String.valueOf(cause.getMessage()));
     }
 
     /** One page is created at a time, since a thread dump stops all threads. */
@@ -116,11 +114,9 @@ public final class DiagnosticsRoutes {
             });
             return dump.toString();
         }
+        ObjectName commands = new ObjectName("com.sun.management:type=DiagnosticCommand");
+        String[] signature = {String[].class.getName()};
         return String.valueOf(ManagementFactory.getPlatformMBeanServer()
-                .invoke(
-                        new ObjectName("com.sun.management:type=DiagnosticCommand"),
-                        "threadPrint",
-                        new Object[] {new String[0]},
-                        new String[] {String[].class.getName()}));
+                .invoke(commands, "threadPrint", new Object[] {new String[0]}, signature));
     }
 }

@@ -7,6 +7,7 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -31,18 +32,17 @@ final class HealthRoutes {
     private final Counter successes;
     private final Counter failures;
 
-    private HealthRoutes(BackendHealth source, Metrics metrics) {
+    HealthRoutes(BackendHealth source, Metrics metrics) {
         this.source = source;
         this.metrics = metrics;
         this.successes = metrics.counter("etcd_server_health_success", "Requests to /health with a healthy result.");
         this.failures = metrics.counter("etcd_server_health_failures", "Requests to /health with an unhealthy result.");
     }
 
-    static void mount(Router router, BackendHealth source, Metrics metrics) {
-        HealthRoutes routes = new HealthRoutes(source, metrics);
-        router.route("/health").handler(AllowedMethods.only("GET", routes::health));
-        routes.mountProbe(router, "livez", routes::livez);
-        routes.mountProbe(router, "readyz", routes::readyz);
+    void mountOn(Router router) {
+        router.route("/health").handler(AllowedMethods.only("GET", this::health));
+        mountProbe(router, "livez", this::livez);
+        mountProbe(router, "readyz", this::readyz);
     }
 
     private List<Check> livez() {
@@ -122,13 +122,9 @@ final class HealthRoutes {
     /** @param checks supplies those of the current role */
     private void mountProbe(Router router, String type, Supplier<List<Check>> checks) {
         router.route("/" + type).handler(AllowedMethods.only("GET", context -> {
-            List<String> excluded = context.queryParam("exclude");
-            probe(
-                    context,
-                    type,
-                    checks.get().stream()
-                            .filter(check -> !excluded.contains(check.name()))
-                            .toList());
+            List<Check> wanted = new ArrayList<>(checks.get());
+            wanted.removeIf(check -> context.queryParam("exclude").contains(check.name()));
+            probe(context, type, wanted);
         }));
         checks.get().forEach(check -> lastResult(type, check));
         router.route("/" + type + "/:check")
@@ -186,15 +182,8 @@ final class HealthRoutes {
         return check.run().get().transform((done, failure) -> {
             boolean passed = failure == null;
             lastResult(type, check).set(passed ? 1 : 0);
-            metrics.counter(
-                            "etcd_server_healthchecks_total",
-                            "Runs of each check by result.",
-                            "type",
-                            type,
-                            "name",
-                            check.name(),
-                            "status",
-                            passed ? "success" : "error")
+            String[] labels = {"type", type, "name", check.name(), "status", passed ? "success" : "error"};
+            metrics.counter("etcd_server_healthchecks_total", "Runs of each check by result.", labels)
                     .increment();
             String line = failure == null
                     ? "[+]" + check.name() + " ok"
@@ -204,13 +193,8 @@ final class HealthRoutes {
     }
 
     private Gauge lastResult(String type, Check check) {
-        return metrics.gauge(
-                "etcd_server_healthcheck",
-                "Last result of each check: 1 passed, 0 failed or never run.",
-                "type",
-                type,
-                "name",
-                check.name());
+        String help = "Last result of each check: 1 passed, 0 failed or never run.";
+        return metrics.gauge("etcd_server_healthcheck", help, "type", type, "name", check.name());
     }
 
     private static String reason(Throwable failure) {

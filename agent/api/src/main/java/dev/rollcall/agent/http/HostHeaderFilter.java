@@ -39,10 +39,8 @@ public final class HostHeaderFilter implements Handler<RoutingContext> {
             context.next();
             return;
         }
-        Problem.send(
-                context,
-                421,
-                "unknown host name: use an IP address of this agent, or add the name to --host-whitelist");
+        String advice = "use an IP address of this agent, or add the name to --host-whitelist";
+        Problem.send(context, 421, "unknown host name: " + advice);
     }
 
     /** Returns the host of a Host header; empty if the header is invalid. */

@@ -128,10 +128,8 @@ public final class ListResponses {
                     unsent.clear();
                     open.addAndGet(-size);
                     if (failure != null && context.response().headWritten()) {
-                        LOG.error(
-                                "HTTP API: the list {} failed",
-                                context.request().path(),
-                                failure);
+                        String path = context.request().path();
+                        LOG.error("HTTP API: the list {} failed", path, failure);
                     } else if (failure != null) {
                         context.fail(failure);
                     }

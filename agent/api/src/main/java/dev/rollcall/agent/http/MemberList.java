@@ -12,6 +12,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -98,15 +99,12 @@ public final class MemberList {
     }
 
     private static JsonArray toJson(List<Member> members, Map<Long, StatusResponse> known) {
-        long term = 0;
-        long leader = 0;
-        for (StatusResponse status : known.values()) {
-            // If members disagree on the leader, the higher term is current.
-            if (status.getLeader() != 0 && Long.compareUnsigned(status.getRaftTerm(), term) >= 0) {
-                term = status.getRaftTerm();
-                leader = status.getLeader();
-            }
-        }
+        // If members disagree on the leader, the higher term is current.
+        long leader = known.values().stream()
+                .filter(status -> status.getLeader() != 0)
+                .max(Comparator.comparing(StatusResponse::getRaftTerm, Long::compareUnsigned))
+                .map(StatusResponse::getLeader)
+                .orElse(0L);
         JsonArray response = new JsonArray();
         for (Member member : members) {
             StatusResponse status = known.get(member.getID());

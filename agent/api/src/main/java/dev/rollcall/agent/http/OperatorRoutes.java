@@ -6,6 +6,7 @@ import dev.rollcall.agent.metrics.Metrics;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
@@ -27,7 +28,6 @@ import java.util.function.Supplier;
 
 /** Routes for operators: health, version, metrics, members, and the description of the HTTP API. */
 public final class OperatorRoutes {
-    private static final String VERSION = version(Version.ETCD_SERVER, Version.ETCD_CLUSTER, Version.STORAGE);
 
     private static final DateTimeFormatter HTTP_DATE = DateTimeFormatter.ofPattern(
                     "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
@@ -57,7 +57,8 @@ public final class OperatorRoutes {
         router.get("/v1/openapi.json")
                 .method(HttpMethod.HEAD)
                 .failureHandler(context -> RequestFailures.respond(context, context.failure(), 0, Problem::send))
-                .handler(context -> openApi(description, context));
+                .handler(context ->
+                        description.get().onSuccess(text -> json(context, text)).onFailure(context::fail));
         router.route("/v1/openapi.json").handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
         router.errorHandler(404, context -> Problem.send(context, 404, "unknown path " + context.normalizedPath()));
     }
@@ -98,7 +99,7 @@ public final class OperatorRoutes {
     /** Mounts the routes that work without a store and accept any host name, for health probes and metrics. */
     private static void mountAlways(Vertx vertx, Router router, BackendHealth health, Metrics metrics) {
         mountUrlCheck(router);
-        HealthRoutes.mount(router, health, metrics);
+        new HealthRoutes(health, metrics).mountOn(router);
         router.route("/version").handler(AllowedMethods.only("GET", context -> version(health, context)));
         MetricsPage page = new MetricsPage(vertx, metrics::page);
         router.route("/metrics").handler(AllowedMethods.only("GET,HEAD", context -> metrics(page, context)));
@@ -129,28 +130,26 @@ public final class OperatorRoutes {
     /** Returns the versions. A client agent returns those of its upstream member, which may be any etcd release. */
     private static void version(BackendHealth health, RoutingContext context) {
         if (health.holdsStore()) {
-            json(context, VERSION);
+            json(context, version(Version.ETCD_SERVER, Version.ETCD_CLUSTER, Version.STORAGE));
             return;
         }
         health.status()
-                .onSuccess(member -> json(
-                        context,
-                        version(
-                                member.getVersion(),
-                                member.getVersion().replaceFirst("(\\d+\\.\\d+).*", "$1.0"),
-                                member.getStorageVersion())))
+                .onSuccess(member -> {
+                    String cluster = member.getVersion().replaceFirst("(\\d+\\.\\d+).*", "$1.0");
+                    json(context, version(member.getVersion(), cluster, member.getStorageVersion()));
+                })
                 .onFailure(why -> StoreErrors.problem("cannot get the version of a member", why)
                         .send(context));
     }
 
-    private static String version(String server, String cluster, String storage) {
+    private static Buffer version(String server, String cluster, String storage) {
         JsonObject versions = new JsonObject().put("etcdserver", server).put("etcdcluster", cluster);
         if (!storage.isEmpty()) {
             versions.put("storage", storage);
         }
         return versions.put("rollcall", Version.ROLLCALL)
                 .put("commit", Version.COMMIT)
-                .encode();
+                .toBuffer();
     }
 
     private static void metrics(MetricsPage page, RoutingContext context) {
@@ -163,15 +162,6 @@ public final class OperatorRoutes {
                 .onFailure(context::fail);
     }
 
-    private static void openApi(MetricsPage description, RoutingContext context) {
-        description
-                .get()
-                .onSuccess(text -> context.response()
-                        .putHeader("Content-Type", "application/json")
-                        .end(Bodies.of(context, text)))
-                .onFailure(context::fail);
-    }
-
     private static String readOpenApi() {
         try (InputStream file = OperatorRoutes.class.getResourceAsStream("openapi.json")) {
             return new String(file.readAllBytes(), StandardCharsets.UTF_8).replace("${version}", Version.ROLLCALL);
@@ -180,7 +170,7 @@ public final class OperatorRoutes {
         }
     }
 
-    private static void json(RoutingContext context, String body) {
-        context.response().putHeader("Content-Type", "application/json").end(body);
+    private static void json(RoutingContext context, Buffer body) {
+        context.response().putHeader("Content-Type", "application/json").end(Bodies.of(context, body));
     }
 }

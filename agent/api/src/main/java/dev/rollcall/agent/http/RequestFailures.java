@@ -4,6 +4,7 @@ import dev.rollcall.agent.http.body.RejectedException;
 import io.netty.handler.codec.http.multipart.HttpPostRequestDecoder;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.vertx.core.http.HttpClosedException;
+import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.StreamResetException;
 import io.vertx.ext.web.RoutingContext;
 import java.nio.channels.ClosedChannelException;
@@ -31,15 +32,11 @@ public final class RequestFailures {
         int status = context.statusCode();
         if (cause instanceof RejectedException rejected) {
             response.send(context, rejected.status(), String.valueOf(rejected.getMessage()));
-            return;
-        }
-        if (StoreErrors.of(cause) != null) {
+        } else if (StoreErrors.of(cause) != null) {
             Problem problem = StoreErrors.problem("the request to the store has failed", cause);
             response.send(context, problem.status(), problem.detail());
-            return;
-        }
-        // curl -d declares any body as a form, and a form of unknown length fails in the form decoder.
-        if (status == 413 || cause instanceof HttpPostRequestDecoder.TooLongFormFieldException) {
+        } else if (status == 413 || cause instanceof HttpPostRequestDecoder.TooLongFormFieldException) {
+            // curl -d declares any body as a form, and a form of unknown length fails in the form decoder.
             response.send(context, 413, "the body is larger than " + maxBodyBytes + " bytes");
         } else if (status >= 400 && status < 500) {
             response.send(context, status, "the request is malformed");
@@ -47,11 +44,8 @@ public final class RequestFailures {
             // Do not reset the stream: on a failing connection each failed reset would fail all streams again.
             LOG.debug("HTTP API: client disconnected", cause);
         } else {
-            LOG.error(
-                    "HTTP API: {} {} failed",
-                    context.request().method(),
-                    context.request().path(),
-                    cause);
+            HttpServerRequest request = context.request();
+            LOG.error("HTTP API: {} {} failed", request.method(), request.path(), cause);
             response.send(context, 500, "internal error; see the log of this agent");
         }
     }

@@ -29,13 +29,12 @@ public final class EitherUser implements Backend {
     @Override
     public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
         boolean wasFirst = usesFirst;
-        return (wasFirst ? first : second)
-                .unary(method, request, context)
-                .recover(cause -> !StoreErrors.isDenied(cause)
-                        ? Future.failedFuture(cause)
-                        : (wasFirst ? second : first)
-                                .unary(method, request, context)
-                                .onSuccess(response -> usesFirst = !wasFirst));
+        Backend current = wasFirst ? first : second;
+        Backend other = wasFirst ? second : first;
+        return current.unary(method, request, context)
+                .recover(cause -> StoreErrors.isDenied(cause)
+                        ? other.unary(method, request, context).onSuccess(response -> usesFirst = !wasFirst)
+                        : Future.failedFuture(cause));
     }
 
     @Override

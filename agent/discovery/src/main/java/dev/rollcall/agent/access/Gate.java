@@ -26,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  * user, so this check is all that stands between a caller and them. Thread-safe.
  */
 public final class Gate {
-    private static final String FLAG = "--anonymous-hosts";
 
     final Vertx vertx;
     private final AccessPolicy policy;
@@ -146,15 +145,12 @@ public final class Gate {
     }
 
     private RejectedException withoutCredentials(Request request) {
-        return refuse(
-                request,
-                401,
-                "",
-                "authentication is enabled: send a token (Authorization: Bearer, X-Consul-Token) or the certificate of a user."
-                        + (policy.anonymous() == AccessPolicy.Hosts.NONE
-                                ? " No caller"
-                                : " Only direct callers on the agent's host, not proxies and checks,")
-                        + " may do without: see " + FLAG);
+        String exempt = policy.anonymous() == AccessPolicy.Hosts.NONE
+                ? "No caller"
+                : "Only direct callers on the agent's host, not proxies and checks,";
+        String advice = "send a token (Authorization: Bearer, X-Consul-Token) or the certificate of a user. " + exempt
+                + " may do without: see --anonymous-hosts";
+        return refuse(request, 401, "", "authentication is enabled: " + advice);
     }
 
     /** Returns the response to an error of the store about the caller. */
@@ -165,19 +161,12 @@ public final class Gate {
         int status = StoreErrors.status(cause);
         String name = Objects.toString(request.caller().commonName(), "");
         if (!name.isEmpty() && EtcdError.USER_EMPTY.matches(cause)) {
-            return refuse(
-                    request,
-                    401,
-                    name,
-                    "this agent has no --agent-user, so it cannot ask for the permissions of a certificate: send a token");
+            String reason = "this agent has no --agent-user, so it cannot ask for the permissions of a certificate";
+            return refuse(request, 401, name, reason + ": send a token");
         }
         if (status == 401 && name.isEmpty()) {
-            return refuse(
-                    request,
-                    401,
-                    "",
-                    "the token is unknown, revoked or expired (" + cause.getMessage()
-                            + "): log in again, or see 'rollcall token create'");
+            String reason = "the token is unknown, revoked or expired (" + cause.getMessage() + ")";
+            return refuse(request, 401, "", reason + ": log in again, or see 'rollcall token create'");
         }
         if (status == 401 || status == 403) {
             String user = name.isEmpty() ? "the user" : "the user " + name + " of the certificate";
@@ -224,16 +213,15 @@ public final class Gate {
         return identities
                 .ofAgent(true)
                 .compose(own -> Identities.within(Identities.FALLBACK_MS, own.allows(Rights.Action.WRITE, service)))
-                .compose(allowed -> allowed
-                        ? Future.<Void>succeededFuture()
-                        : Future.failedFuture(EtcdError.PERMISSION_DENIED.exception()))
-                .recover(cause -> StoreErrors.isDenied(cause)
-                        ? Future.failedFuture(new RegistrationRefusedException(
-                                service,
-                                RegistrationRefusedException.denial(
-                                        users.name(), service, String.valueOf(cause.getMessage())),
-                                true))
-                        : Future.succeededFuture());
+                .transform((allowed, failure) -> {
+                    Throwable cause = failure == null && !allowed ? EtcdError.PERMISSION_DENIED.exception() : failure;
+                    if (cause == null || !StoreErrors.isDenied(cause)) {
+                        return Future.succeededFuture();
+                    }
+                    String reason = RegistrationRefusedException.denial(
+                            users.name(), service, String.valueOf(cause.getMessage()));
+                    return Future.failedFuture(new RegistrationRefusedException(service, reason, true));
+                });
     }
 
     /** Returns which services a request may write, and so see the targets and outputs of their checks. Never fails. */

@@ -33,10 +33,9 @@ record GrantedRights(String user, boolean root, NavigableMap<String, String> rea
         NavigableMap<String, String> read = new TreeMap<>();
         NavigableMap<String, String> write = new TreeMap<>();
         for (Permission permission : identity.getPermissionsList()) {
-            (permission.getPermType() == Permission.Type.READ ? read : write)
-                    .put(
-                            permission.getKey().toString(StandardCharsets.ISO_8859_1),
-                            permission.getRangeEnd().toString(StandardCharsets.ISO_8859_1));
+            String start = permission.getKey().toString(StandardCharsets.ISO_8859_1);
+            String end = permission.getRangeEnd().toString(StandardCharsets.ISO_8859_1);
+            (permission.getPermType() == Permission.Type.READ ? read : write).put(start, end);
         }
         return new GrantedRights(identity.getUser(), identity.getRoot(), read, write);
     }

@@ -87,10 +87,7 @@ final class Identities {
     Future<Rights> of(Caller caller, boolean forChange) {
         String token = caller.token();
         // The store would report the rights of any user that such a token names.
-        if (token != null
-                && (token.length() > MAX_TOKEN
-                        || TokenFormats.Forwarded.parse(token) != null
-                        || !isHeaderValue(token))) {
+        if (token != null && (!isHeaderValue(token) || TokenFormats.Forwarded.parse(token) != null)) {
             return of(ANONYMOUS, forChange)
                     .compose(anonymous -> anonymous.equals(GrantedRights.UNLIMITED)
                             ? Future.succeededFuture(anonymous)
@@ -106,7 +103,7 @@ final class Identities {
                 return false;
             }
         }
-        return true;
+        return token.length() <= MAX_TOKEN;
     }
 
     Future<Rights> ofAgent(boolean forChange) {
@@ -156,12 +153,8 @@ final class Identities {
 
     private @Nullable Known usable(Object key) {
         Known last = known.get(key);
-        return last == null
-                        || last.isExpired()
-                        || (last.rights() == GrantedRights.UNLIMITED
-                                && users.authentication().isEnabled())
-                ? null
-                : last;
+        boolean enabled = users.authentication().isEnabled();
+        return last == null || last.isExpired() || (enabled && last.rights() == GrantedRights.UNLIMITED) ? null : last;
     }
 
     private Future<Rights> refresh(Object key, Backend backend, @Nullable Known last) {

@@ -29,22 +29,14 @@ public final class LocalViews {
         return local.instance().service();
     }
 
+    private static CheckView concealed(CheckView check) {
+        CheckView.Description full = check.description();
+        CheckView.Description shown = new CheckView.Description(full.name(), "", full.tag());
+        return new CheckView(
+                check.id(), shown, check.type(), "", check.timing(), check.status(), check.since(), "", null);
+    }
+
     private static LocalService concealed(LocalService local) {
-        List<CheckView> checks = local.checks().stream()
-                .map(check -> new CheckView(
-                        check.id(),
-                        new CheckView.Description(
-                                check.description().name(),
-                                "",
-                                check.description().tag()),
-                        check.type(),
-                        "",
-                        check.timing(),
-                        check.status(),
-                        check.since(),
-                        "",
-                        null))
-                .toList();
         return new LocalService(
                 local.instance(),
                 local.addressKnown(),
@@ -53,7 +45,7 @@ public final class LocalViews {
                 local.state(),
                 local.leaseId(),
                 local.ttlRemainingSeconds(),
-                checks,
+                local.checks().stream().map(LocalViews::concealed).toList(),
                 local.refusal(),
                 local.ownAddress());
     }

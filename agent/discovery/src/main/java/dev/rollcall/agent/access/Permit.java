@@ -51,11 +51,8 @@ public final class Permit {
 
     /** Returns the elements whose service the caller may write. */
     public <T> Future<List<T>> select(List<T> elements, Function<T, String> service) {
-        return rights.select(Rights.Action.WRITE, elements.stream().map(service).toList())
-                .recover(cause -> Future.failedFuture(gate.failure(request, cause)))
-                .map(allowed -> elements.stream()
-                        .filter(element -> allowed.test(service.apply(element)))
-                        .toList());
+        return rights.filter(Rights.Action.WRITE, elements, service)
+                .recover(cause -> Future.failedFuture(gate.failure(request, cause)));
     }
 
     /** Returns the elements whose service the caller may write. Fails if there are some, and it may write none. */

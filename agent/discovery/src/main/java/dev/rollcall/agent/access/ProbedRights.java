@@ -117,12 +117,9 @@ final class ProbedRights implements Rights {
 
     @Override
     public Future<Boolean> isRoot() {
-        return Identities.within(
-                Identities.TIMEOUT_MS,
-                outcome(client.call(
-                        EtcdMethod.ROLE_LIST,
-                        AuthRoleListRequest.getDefaultInstance(),
-                        AuthRoleListResponse.parser())));
+        AuthRoleListRequest request = AuthRoleListRequest.getDefaultInstance();
+        Future<?> roles = client.call(EtcdMethod.ROLE_LIST, request, AuthRoleListResponse.parser());
+        return Identities.within(Identities.TIMEOUT_MS, outcome(roles));
     }
 
     private Future<Boolean> ask(Question question) {

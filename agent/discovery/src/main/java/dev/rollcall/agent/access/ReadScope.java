@@ -48,12 +48,10 @@ public final class ReadScope {
 
     /** Reads a service if the request may. */
     public <T> Future<T> read(String service, Supplier<Future<T>> read) {
-        Gate restricting = gate;
-        return restricting == null
+        return gate == null
                 ? read.get()
-                : restricting
-                        .rights(request, false)
-                        .compose(rights -> restricting.require(request, rights, Rights.Action.READ, List.of(service)))
+                : gate.rights(request, false)
+                        .compose(rights -> gate.require(request, rights, Rights.Action.READ, List.of(service)))
                         .compose(permitted -> read.get());
     }
 
@@ -88,12 +86,7 @@ public final class ReadScope {
         return coversAll()
                 .compose(all -> all
                         ? Future.succeededFuture(elements)
-                        : ask(rights -> rights.select(
-                                        Rights.Action.READ,
-                                        elements.stream().map(service).toList()))
-                                .map(allowed -> elements.stream()
-                                        .filter(element -> allowed.test(service.apply(element)))
-                                        .toList()));
+                        : ask(rights -> rights.filter(Rights.Action.READ, elements, service)));
     }
 
     /** Returns a test of these services, on the caller's event loop. */
@@ -116,13 +109,11 @@ public final class ReadScope {
     }
 
     private <T> Future<T> ask(Function<Rights, Future<T>> question) {
-        Gate restricting = gate;
-        return restricting == null
+        return gate == null
                 ? question.apply(GrantedRights.UNLIMITED)
-                : restricting
-                        .rights(request, false)
+                : gate.rights(request, false)
                         .compose(question)
-                        .recover(cause -> Future.failedFuture(restricting.failure(request, cause)));
+                        .recover(cause -> Future.failedFuture(gate.failure(request, cause)));
     }
 
     /**

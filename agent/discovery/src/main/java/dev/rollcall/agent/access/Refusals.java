@@ -37,18 +37,12 @@ public final class Refusals {
     public record Registration(String service, String reason, Instant time) {}
 
     Refusals(Metrics metrics, LongSupplier nanos) {
-        this.unauthenticated = counter(metrics, "unauthenticated");
-        this.denied = counter(metrics, "denied");
+        String name = "rollcall_access_refusals_total";
+        String help = "Requests refused for missing or invalid credentials, or for a missing permission.";
+        this.unauthenticated = metrics.counter(name, help, "reason", "unauthenticated");
+        this.denied = metrics.counter(name, help, "reason", "denied");
         this.nanos = nanos;
         this.minuteNanos = nanos.getAsLong();
-    }
-
-    private static Counter counter(Metrics metrics, String reason) {
-        return metrics.counter(
-                "rollcall_access_refusals_total",
-                "Requests refused for missing or invalid credentials, or for a missing permission.",
-                "reason",
-                reason);
     }
 
     /**
@@ -59,15 +53,12 @@ public final class Refusals {
         (status == 401 ? unauthenticated : denied).increment();
         long before = admit();
         if (before >= 0) {
-            user.get()
-                    .otherwise("")
-                    .onSuccess(name -> LOG.warn(
-                            "access: refused {} from {} for {}: {}{}",
-                            text(route),
-                            address,
-                            name.isEmpty() ? "an unknown user" : "user " + text(name),
-                            PlainText.escape(reason),
-                            before == 0 ? "" : " (" + before + " earlier refusals were not logged)"));
+            String omission = before == 0 ? "" : " (" + before + " earlier refusals were not logged)";
+            String why = PlainText.escape(reason);
+            user.get().otherwise("").onSuccess(name -> {
+                String who = name.isEmpty() ? "an unknown user" : "user " + text(name);
+                LOG.warn("access: refused {} from {} for {}: {}{}", text(route), address, who, why, omission);
+            });
         }
     }
 

@@ -3,6 +3,7 @@ package dev.rollcall.agent.access;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** What one caller may do with services. A service has the permissions of its keys, {@code rollcall/instances/NAME/}. Thread-safe. */
@@ -24,6 +25,14 @@ interface Rights {
     Future<Boolean> coversAll(Action action);
 
     Future<Boolean> isRoot();
+
+    /** Returns the elements whose service allows the action. */
+    default <T> Future<List<T>> filter(Action action, List<T> elements, Function<T, String> service) {
+        return select(action, elements.stream().map(service).toList())
+                .map(allowed -> elements.stream()
+                        .filter(element -> allowed.test(service.apply(element)))
+                        .toList());
+    }
 
     default Future<Boolean> allows(Action action, String service) {
         return select(action, List.of(service)).map(allowed -> allowed.test(service));

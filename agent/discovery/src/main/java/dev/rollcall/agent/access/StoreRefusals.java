@@ -30,21 +30,16 @@ public record StoreRefusals(Gate gate, Identities identities, Refusals refusals)
     public void noteFailure(ApiRequest request, @Nullable Throwable cause) {
         if (cause != null && StoreErrors.isDenied(cause)) {
             Caller caller = gate.caller(request);
-            note(
-                    caller,
-                    () -> caller.hasCredentials() ? identities.of(caller, false) : identities.ofReaderOrAgent(),
-                    request.route(),
-                    cause);
+            Supplier<Future<Rights>> rights =
+                    () -> caller.hasCredentials() ? identities.of(caller, false) : identities.ofReaderOrAgent();
+            note(caller, rights, request.route(), cause);
         }
     }
 
     private void note(Caller caller, Supplier<Future<Rights>> rights, String route, Throwable cause) {
-        refusals.add(
-                StoreErrors.status(cause),
-                route,
-                caller.address(),
-                () -> rights.get().map(Rights::user).otherwise(Objects.toString(caller.commonName(), "")),
-                String.valueOf(cause.getMessage()));
+        Supplier<Future<String>> user =
+                () -> rights.get().map(Rights::user).otherwise(Objects.toString(caller.commonName(), ""));
+        refusals.add(StoreErrors.status(cause), route, caller.address(), user, String.valueOf(cause.getMessage()));
     }
 
     /**

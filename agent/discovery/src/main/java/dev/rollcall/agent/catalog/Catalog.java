@@ -26,6 +26,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -71,7 +72,11 @@ public final class Catalog {
      * @param startWaitMs how long a query waits for the index to start
      * @param retryMs delay between a failed start and the next one
      */
-    record Limits(long maxInstances, long startWaitMs, long retryMs) {}
+    record Limits(long maxInstances, long startWaitMs, long retryMs) {
+        Limits(long maxInstances) {
+            this(maxInstances, 2_000, 5_000);
+        }
+    }
 
     private final Vertx vertx;
     private final EndpointTable table;
@@ -101,14 +106,7 @@ public final class Catalog {
      * @param voter answers while the table holds single services
      */
     public Catalog(Vertx vertx, EndpointTable table, boolean enabled, long maxInstances, VoterClient voter) {
-        this(
-                vertx,
-                table,
-                enabled,
-                new Limits(maxInstances, 2_000, 5_000),
-                MemoryCheck::obstacle,
-                IndexLoader::start,
-                voter);
+        this(vertx, table, enabled, new Limits(maxInstances), MemoryCheck::obstacle, IndexLoader::start, voter);
     }
 
     Catalog(
@@ -283,13 +281,11 @@ public final class Catalog {
                     new CatalogException("too many filtered queries (limit " + MAX_QUERIES + "): try again later"));
         }
         Deadline deadline = new Deadline();
-        return worker().executeBlocking(
-                        () -> {
-                            deadline.run();
-                            return query.apply(deadline);
-                        },
-                        false)
-                .onComplete(done -> queries.decrementAndGet());
+        Callable<T> task = () -> {
+            deadline.run();
+            return query.apply(deadline);
+        };
+        return worker().executeBlocking(task, false).onComplete(done -> queries.decrementAndGet());
     }
 
     /** The first task starts the thread. */
@@ -338,12 +334,10 @@ public final class Catalog {
     }
 
     private boolean isWithinLimit(TableSnapshot snapshot) {
-        long size = 0;
-        for (ServiceView view : snapshot.services()) {
-            for (Instance instance : view.instances()) {
-                size += indexBytes(instance);
-            }
-        }
+        long size = snapshot.services().stream()
+                .flatMap(view -> view.instances().stream())
+                .mapToLong(Catalog::indexBytes)
+                .sum();
         indexBytes = size;
         return size / INSTANCE_BYTES <= limits.maxInstances();
     }
@@ -373,16 +367,14 @@ public final class Catalog {
         }
         InstanceIndex index = starter.running();
         long bytes = indexBytes;
-        if (index != null && bytes / INSTANCE_BYTES > limits.maxInstances()) {
-            return new CatalogStatus(
-                    State.LIMITED,
-                    index.size(),
-                    INDEX_BYTES,
-                    "an index requires " + bytes + " bytes, its limit is " + limits.maxInstances() * INSTANCE_BYTES);
+        if (index == null) {
+            return new CatalogStatus(starter.state(), 0, 0, starter.failure());
         }
-        int instances = index == null ? 0 : index.size();
-        return new CatalogStatus(
-                starter.state(), instances, index == null ? 0 : INDEX_BYTES + bytes, starter.failure());
+        if (bytes / INSTANCE_BYTES > limits.maxInstances()) {
+            reason = "an index requires " + bytes + " bytes, its limit is " + limits.maxInstances() * INSTANCE_BYTES;
+            return new CatalogStatus(State.LIMITED, index.size(), INDEX_BYTES, reason);
+        }
+        return new CatalogStatus(starter.state(), index.size(), INDEX_BYTES + bytes, starter.failure());
     }
 
     /** Returns the number of running and queued queries. */

@@ -62,11 +62,10 @@ public final class DiscoveryErrors {
      */
     public static Lookup.Found requireListed(Lookup.Found found) {
         if (found.isLeftOut()) {
-            throw new RejectedException(
-                    503,
-                    "this agent has no memory for the instances of "
-                            + found.view().name()
-                            + " (see rollcall_table_limit_bytes): ask another agent, give this one more memory, or remove instances");
+            String reason = "this agent has no memory for the instances of "
+                    + found.view().name();
+            String advice = "ask another agent, give this one more memory, or remove instances";
+            throw new RejectedException(503, reason + " (see rollcall_table_limit_bytes): " + advice);
         }
         return found;
     }

@@ -57,32 +57,27 @@ final class IndexStarter {
         CompletableFuture<InstanceIndex> current = attempt;
         boolean failed = current != null && current.isCompletedExceptionally();
         if (current == null || (failed && System.nanoTime() - failedNanos >= retryNanos)) {
-            current = new CompletableFuture<>();
-            attempt = current;
-            start(current);
+            CompletableFuture<InstanceIndex> started = new CompletableFuture<>();
+            attempt = started;
+            Thread thread = new Thread(() -> start(started), "catalog-start");
+            thread.setDaemon(true);
+            thread.start();
+            return started;
         }
         return current;
     }
 
     private void start(CompletableFuture<InstanceIndex> started) {
         long startNanos = System.nanoTime();
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        InstanceIndex index = factory.get();
-                        log.info(
-                                "catalog: index started in {} ms",
-                                TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
-                        started.complete(index);
-                    } catch (RuntimeException | Error failure) {
-                        log.warn("catalog: cannot start the index, filtered queries fail: {}", failure.toString());
-                        log.debug("catalog: cannot start the index", failure);
-                        fail(started, failure);
-                    }
-                },
-                "catalog-start");
-        thread.setDaemon(true);
-        thread.start();
+        try {
+            InstanceIndex index = factory.get();
+            log.info("catalog: index started in {} ms", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
+            started.complete(index);
+        } catch (RuntimeException | Error failure) {
+            log.warn("catalog: cannot start the index, filtered queries fail: {}", failure.toString());
+            log.debug("catalog: cannot start the index", failure);
+            fail(started, failure);
+        }
     }
 
     private synchronized void fail(CompletableFuture<InstanceIndex> started, Throwable cause) {

@@ -6,6 +6,7 @@ import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Locale;
+import java.util.StringJoiner;
 import java.util.regex.Pattern;
 
 /**
@@ -49,19 +50,13 @@ public final class TextSearch {
     /** The web page has the same rule for the instances of one service. */
     private boolean matches(Instance instance, Runnable deadline) {
         deadline.run();
-        StringBuilder text = new StringBuilder(String.join(
-                " ",
-                instance.service(),
-                instance.id(),
-                instance.registeredName(),
-                instance.registeredId(),
-                instance.address() + ":" + instance.port(),
-                instance.zone(),
-                instance.agent().id()));
-        instance.tags().forEach(tag -> text.append(' ').append(tag));
-        instance.meta()
-                .forEach(
-                        (key, value) -> text.append(' ').append(key).append('=').append(value));
+        StringJoiner text = new StringJoiner(" ");
+        text.add(instance.service()).add(instance.id());
+        text.add(instance.registeredName()).add(instance.registeredId());
+        text.add(instance.address() + ":" + instance.port());
+        text.add(instance.zone()).add(instance.agent().id());
+        instance.tags().forEach(text::add);
+        instance.meta().forEach((key, value) -> text.add(key + "=" + value));
         return words.stream().allMatch(text.toString().toLowerCase(Locale.ROOT)::contains);
     }
 }

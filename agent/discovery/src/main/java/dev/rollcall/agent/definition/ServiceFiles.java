@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Reads the texts of {@code --services-file} or {@code --config-dir}, each of which names a file or a directory. */
-public final class ServiceFiles {
+public record ServiceFiles(long maxCharacters, boolean consulFormat) {
     private static final Pattern READ = Pattern.compile("(?is).*\\.(yaml|yml|json)");
 
     /** As in Consul, hidden files count. The exceptions are the lock files of Emacs and the metadata of macOS. */
@@ -35,15 +35,6 @@ public final class ServiceFiles {
 
     /** Parsing takes up to 200 times the size of a text, and the running agent needs most of its heap. */
     private static final int HEAP_PER_CHARACTER = 512;
-
-    private final long maxCharacters;
-
-    private final boolean ofConsul;
-
-    private ServiceFiles(long maxCharacters, boolean ofConsul) {
-        this.ofConsul = ofConsul;
-        this.maxCharacters = maxCharacters;
-    }
 
     /** Returns the reader for the start, when the whole heap is free. */
     public static ServiceFiles atStart() {
@@ -68,11 +59,10 @@ public final class ServiceFiles {
     public SortedMap<Path, String> read(Path path, List<String> warnings) throws ConfigException {
         try {
             if (!Files.isDirectory(path)) {
-                if (ofConsul
+                String name = String.valueOf(path.getFileName());
+                if (consulFormat
                         && Files.exists(path)
-                        && !READ_OF_CONSUL
-                                .matcher(String.valueOf(path.getFileName()))
-                                .matches()) {
+                        && !READ_OF_CONSUL.matcher(name).matches()) {
                     throw new IOException(path + " is neither a directory nor a file that ends with .hcl or .json");
                 }
                 String text = text(path);
@@ -111,13 +101,13 @@ public final class ServiceFiles {
             String name = String.valueOf(file.getFileName());
             Path shown = path.resolve(name);
             boolean leftover = LEFTOVER.matcher(name).matches();
-            boolean read = ofConsul
+            boolean read = consulFormat
                     ? READ_OF_CONSUL.matcher(name).matches()
                     : !leftover && READ.matcher(name).matches();
             if (!read || Files.isDirectory(file)) {
                 if (!leftover) {
-                    warnings.add(shown + " is ignored: only files that end with " + (ofConsul ? ".hcl" : ".yaml, .yml")
-                            + " or .json are read");
+                    warnings.add(shown + " is ignored: only files that end with "
+                            + (consulFormat ? ".hcl" : ".yaml, .yml") + " or .json are read");
                 }
                 continue;
             }

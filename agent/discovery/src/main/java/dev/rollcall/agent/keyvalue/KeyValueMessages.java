@@ -44,12 +44,9 @@ final class KeyValueMessages {
     }
 
     static KeyValue.Pair pair(dev.rollcall.storage.api.KeyValue kv) {
-        return new KeyValue.Pair(
-                keyText(kv.getKey()),
-                kv.getValue().toStringUtf8(),
-                kv.getCreateRevision(),
-                kv.getModRevision(),
-                kv.getLease());
+        String key = keyText(kv.getKey());
+        String value = kv.getValue().toStringUtf8();
+        return new KeyValue.Pair(key, value, kv.getCreateRevision(), kv.getModRevision(), kv.getLease());
     }
 
     static List<KeyValue.Pair> pairs(List<dev.rollcall.storage.api.KeyValue> kvs) {
@@ -99,11 +96,9 @@ final class KeyValueMessages {
     }
 
     static KeyValue.Sample sample(RangeResponse response) {
+        KeyValue.Page page = page(response);
         return new KeyValue.Sample(
-                StoreIds.of(response.getHeader()),
-                response.getHeader().getRevision(),
-                response.getCount(),
-                pairs(response.getKvsList()));
+                StoreIds.of(response.getHeader()), page.revision(), response.getCount(), page.pairs());
     }
 
     private static RequestOp op(KeyValue.Op op) {

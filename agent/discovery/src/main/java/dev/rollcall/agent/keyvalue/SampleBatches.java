@@ -39,17 +39,16 @@ final class SampleBatches {
             return readAlone(request);
         }
         Waiting waiting = new Waiting(request, Promise.promise());
-        if (add(context, waiting)) {
-            context.runOnContext(v -> send(take(context)));
-        }
+        add(context, waiting);
         return waiting.response().future();
     }
 
-    /** Returns whether it begins a batch. */
-    private synchronized boolean add(Context context, Waiting waiting) {
+    private synchronized void add(Context context, Waiting waiting) {
         List<Waiting> batch = batches.computeIfAbsent(context, first -> new ArrayList<>());
         batch.add(waiting);
-        return batch.size() == 1;
+        if (batch.size() == 1) {
+            context.runOnContext(v -> send(take(context)));
+        }
     }
 
     private synchronized List<Waiting> take(Context context) {
@@ -72,9 +71,8 @@ final class SampleBatches {
             } else {
                 for (int i = 0; i < batch.size(); i++) {
                     RangeResponse.Builder range = response.getResponses(i).getResponseRange().toBuilder();
-                    batch.get(i)
-                            .response()
-                            .complete(range.setHeader(response.getHeader()).build());
+                    range.setHeader(response.getHeader());
+                    batch.get(i).response().complete(range.build());
                 }
             }
         });

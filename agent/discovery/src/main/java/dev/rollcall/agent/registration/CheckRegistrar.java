@@ -2,7 +2,6 @@ package dev.rollcall.agent.registration;
 
 import dev.rollcall.agent.access.LocalViews;
 import dev.rollcall.agent.access.Permit;
-import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.local.LocalServices;
@@ -41,20 +40,16 @@ public final class CheckRegistrar {
 
     /** Removes the caller's checks with this id. */
     public Future<Void> remove(Permit permit, String id) {
-        return withCheck(
-                permit,
-                id,
-                node -> node.removeCheck(id),
-                one -> services.as(permit.user()).removeCheck(one.service(), one.id(), id));
+        Function<Instance, Future<Void>> ofInstance =
+                one -> services.as(permit.user()).removeCheck(one.service(), one.id(), id);
+        return withCheck(permit, id, node -> node.removeCheck(id), ofInstance);
     }
 
     /** Sets the status of the caller's TTL checks with this id. */
     public Future<Void> report(Permit permit, String id, Status status, String output) {
-        return withCheck(
-                permit,
-                id,
-                node -> node.report(id, status, output),
-                one -> services.report(one.service(), one.id(), id, status, output));
+        Function<Instance, Future<Void>> ofInstance =
+                one -> services.report(one.service(), one.id(), id, status, output);
+        return withCheck(permit, id, node -> node.report(id, status, output), ofInstance);
     }
 
     /** Sets the status of a TTL check of one instance. */
@@ -101,10 +96,7 @@ public final class CheckRegistrar {
                             .map(service -> table.change(Future.succeededFuture(service.instance()), change))
                             .toList();
                     if (changes.isEmpty()) {
-                        throw new RejectedException(
-                                404,
-                                "Unknown check ID \"" + id
-                                        + "\". Ensure that the check ID is passed, not the check name.");
+                        throw InstanceFinder.unknownId("check", id);
                     }
                     return Future.join(changes).mapEmpty();
                 });

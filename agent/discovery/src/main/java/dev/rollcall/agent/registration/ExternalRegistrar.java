@@ -171,12 +171,11 @@ public final class ExternalRegistrar {
         }
 
         private Future<Instance> define(String service, String id, ExternalNode host, List<Entry> replaced) {
-            return read(replaced.stream().findFirst())
-                    .compose(former -> services.register(
-                            service,
-                            id,
-                            stored -> placed(id, host, stored == null ? former : Optional.of(stored)),
-                            rehearsed(permit.writer(service))));
+            return read(replaced.stream().findFirst()).compose(former -> {
+                Function<@Nullable ExternalService, ExternalService> define =
+                        stored -> placed(id, host, stored == null ? former : Optional.of(stored));
+                return services.register(service, id, define, rehearsed(permit.writer(service)));
+            });
         }
 
         private ExternalService placed(String id, ExternalNode host, Optional<ExternalService> earlier) {

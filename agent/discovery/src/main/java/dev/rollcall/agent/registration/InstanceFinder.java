@@ -49,12 +49,9 @@ final class InstanceFinder {
                             own.isEmpty() && id.contains("/") ? qualified(permit, id) : Future.succeededFuture(own))
                     .map(own -> ofAnyService(LocalViews.ownersOfId(own), id));
         }
+        String missing = "this agent has no instance " + service + "/" + id + ": register it, or ask its agent";
         return ofService(permit, Labels.of(service), id)
-                .map(own -> choose(own, id)
-                        .orElseThrow(() -> new RejectedException(
-                                404,
-                                "this agent has no instance " + service + "/" + id
-                                        + ": register it, or ask its agent")));
+                .map(own -> choose(own, id).orElseThrow(() -> new RejectedException(404, missing)));
     }
 
     private Future<List<LocalService>> qualified(Permit permit, String name) {
@@ -65,11 +62,15 @@ final class InstanceFinder {
                 .compose(all -> permit.requireAny(all.stream().filter(named).toList(), LocalViews::name));
     }
 
+    /** Returns Consul's error for the id of a service or check. */
+    static RejectedException unknownId(String kind, String id) {
+        String advice = "Ensure that the " + kind + " ID is passed, not the " + kind + " name.";
+        return new RejectedException(404, "Unknown " + kind + " ID \"" + id + "\". " + advice);
+    }
+
     private static Instance ofAnyService(List<LocalService> found, String id) {
         if (found.isEmpty()) {
-            throw new RejectedException(
-                    404,
-                    "Unknown service ID \"" + id + "\". Ensure that the service ID is passed, not the service name.");
+            throw unknownId("service", id);
         }
         // A saved service can have an id that the configuration got later.
         return single(found.stream().filter(one -> !one.configured()).map(LocalService::instance), id)

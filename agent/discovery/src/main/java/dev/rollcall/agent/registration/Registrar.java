@@ -294,17 +294,17 @@ public final class Registrar {
 
     /** The mode of the agent would also apply to services that other teams register later. */
     private Future<Void> maintainEach(Permit permit, boolean enable, String reason) {
+        LocalServices requested = services.as(permit.user());
         return services.isAgentInMaintenance()
                 .compose(agentMode -> services.list().compose(all -> {
                     if (all.isEmpty() || (agentMode && !enable)) {
                         throw permit.notOwnerOfAgent();
                     }
-                    return permit.requireAffected(
-                                    all.stream().map(LocalViews::name).toList())
+                    List<String> names = all.stream().map(LocalViews::name).toList();
+                    return permit.requireAffected(names)
                             .compose(owner -> Future.join(all.stream()
                                     .map(LocalService::instance)
-                                    .map(each -> services.as(permit.user())
-                                            .setTeamMaintenance(each.service(), each.id(), enable, reason))
+                                    .map(one -> requested.setTeamMaintenance(one.service(), one.id(), enable, reason))
                                     .toList()))
                             .mapEmpty();
                 }));

@@ -44,12 +44,11 @@ public record Splits(EndpointTable table) {
 
     private static void requireTag(ServiceView view, String tag) {
         if (view.instances().stream().noneMatch(instance -> instance.hasTag(tag))) {
-            throw new RequestFailedException(
-                    RequestFailedException.Kind.CONFLICT,
-                    (view.instances().isEmpty()
-                                    ? "the service has no instances"
-                                    : "no instance has the tag " + Json.encode(tag))
-                            + ": check the spelling, or force the split if they are yet to start");
+            String reason = view.instances().isEmpty()
+                    ? "the service has no instances"
+                    : "no instance has the tag " + Json.encode(tag);
+            String advice = "check the spelling, or force the split if they are yet to start";
+            throw new RequestFailedException(RequestFailedException.Kind.CONFLICT, reason + ": " + advice);
         }
     }
 

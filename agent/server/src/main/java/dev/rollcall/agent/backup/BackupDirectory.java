@@ -17,6 +17,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -160,9 +161,7 @@ final class BackupDirectory {
         } catch (DirectoryIteratorException e) {
             throw new IOException(e.getMessage(), e);
         }
-        backups.sort(Comparator.comparing(Backup::time)
-                .thenComparing(Backup::revision)
-                .reversed());
+        backups.sort(Collections.reverseOrder(Comparator.comparing(Backup::time).thenComparing(Backup::revision)));
         return backups;
     }
 

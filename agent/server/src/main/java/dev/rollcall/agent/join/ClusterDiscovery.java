@@ -60,11 +60,10 @@ public final class ClusterDiscovery {
         }
         Vertx vertx = Vertx.vertx();
         try {
-            Upstream upstream = new Upstream(
-                    vertx,
-                    service.endpoints().stream().map(Endpoint::parse).toList(),
-                    ClientOptions.DEFAULT.withTls(service.tls()),
-                    new Random());
+            List<Endpoint> endpoints =
+                    service.endpoints().stream().map(Endpoint::parse).toList();
+            ClientOptions options = ClientOptions.DEFAULT.withTls(service.tls());
+            Upstream upstream = new Upstream(vertx, endpoints, options, new Random());
             AgentConfig.Credentials user = service.user();
             EtcdClient client = new EtcdClient(
                     vertx, user == null ? upstream : new AuthenticatedBackend(upstream, user.user(), user.password()));
@@ -125,10 +124,9 @@ public final class ClusterDiscovery {
     }
 
     private List<KeyValue> members() throws ExecutionException, TimeoutException {
-        List<KeyValue> members =
-                new ArrayList<>(get(client.list(prefix + "members/")).pairs());
-        members.sort(Comparator.comparingLong(KeyValue::getCreateRevision));
-        return members;
+        return get(client.list(prefix + "members/")).pairs().stream()
+                .sorted(Comparator.comparingLong(KeyValue::getCreateRevision))
+                .toList();
     }
 
     private int size() throws ExecutionException, TimeoutException {

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,11 +43,8 @@ final class StoreChoice {
     /** Keeps the members of the followed store current, by which a store without an id is recognized. */
     void membersChanged(List<Member> members) {
         StoreView last = followed;
-        if (last != null
-                && members.stream()
-                                .filter(member -> last.memberIds().contains(member.getID()))
-                                .count()
-                        > 1) {
+        Stream<Long> ids = members.stream().map(Member::getID);
+        if (last != null && ids.filter(last.memberIds()::contains).count() > 1) {
             followed = new StoreView(last.endpoint(), last.status(), members);
         }
     }

@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.time.Instant;
-import java.util.List;
 import java.util.Locale;
 import org.slf4j.event.KeyValuePair;
 
@@ -30,11 +29,8 @@ final class JsonLogLayout extends LayoutBase<ILoggingEvent> {
             object.writeStringField("logger", event.getLoggerName()); // the key of release 8a8d120
             object.writeStringField("thread", event.getThreadName());
             object.writeStringField("msg", event.getFormattedMessage());
-            List<KeyValuePair> pairs = event.getKeyValuePairs();
-            if (pairs != null) {
-                for (KeyValuePair pair : pairs) {
-                    object.writeStringField(pair.key, String.valueOf(pair.value));
-                }
+            for (KeyValuePair pair : TextLogLayout.pairs(event)) {
+                object.writeStringField(pair.key, String.valueOf(pair.value));
             }
             if (event.getThrowableProxy() != null) {
                 object.writeStringField("error", ThrowableProxyUtil.asString(event.getThrowableProxy()));

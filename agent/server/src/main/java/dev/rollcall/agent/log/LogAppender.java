@@ -1,6 +1,7 @@
 package dev.rollcall.agent.log;
 
 import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
@@ -50,13 +51,8 @@ final class LogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     }
 
     private ILoggingEvent suppressionNotice(ILoggingEvent next, long count) {
-        LoggerContext context = (LoggerContext) getContext();
-        return new LoggingEvent(
-                LogAppender.class.getName(),
-                context.getLogger(next.getLoggerName()),
-                next.getLevel(),
-                "{} lines similar to the next one were suppressed",
-                null,
-                new Object[] {count});
+        Logger logger = ((LoggerContext) getContext()).getLogger(next.getLoggerName());
+        String text = "{} lines similar to the next one were suppressed";
+        return new LoggingEvent(LogAppender.class.getName(), logger, next.getLevel(), text, null, new Object[] {count});
     }
 }

@@ -8,7 +8,6 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes log lines to a channel on a daemon thread. {@link #offer} never blocks: while the channel accepts nothing, up to
@@ -95,25 +94,22 @@ final class LogWriter {
         long last = accepted;
         long startNanos = System.nanoTime();
         boolean interrupted = false;
-        try {
-            while (finished < last) {
-                long now = System.nanoTime();
-                long leftNanos = FLUSH_LIMIT_NANOS - Math.max(now - startNanos, now - progressNanos);
-                if (leftNanos <= 0) {
-                    return false;
-                }
-                try {
-                    TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
-                } catch (InterruptedException e) {
-                    interrupted = true;
-                }
+        while (finished < last) {
+            long now = System.nanoTime();
+            long leftNanos = FLUSH_LIMIT_NANOS - Math.max(now - startNanos, now - progressNanos);
+            if (leftNanos <= 0) {
+                break;
             }
-            return true;
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
+            try {
+                TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
+            } catch (InterruptedException e) {
+                interrupted = true;
             }
         }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return finished >= last;
     }
 
     private void run() {
@@ -128,16 +124,14 @@ final class LogWriter {
     }
 
     private synchronized byte[] next() {
-        byte @Nullable [] line = queue.poll();
-        while (line == null) {
+        while (queue.isEmpty()) {
             try {
                 wait();
             } catch (InterruptedException e) {
                 // No code interrupts this thread, and logging depends on it.
             }
-            line = queue.poll();
         }
-        return line;
+        return queue.remove();
     }
 
     private boolean write(byte[] line) {

@@ -61,12 +61,8 @@ public final class MonitorRoute {
             throw new RejectedException(429, "too many clients read the log (limit " + MAX_CLIENTS + "): close one");
         }
         HttpServerResponse response = context.response();
-        Client client = new Client(
-                context.vertx().getOrCreateContext(),
-                response,
-                level,
-                context.request().params().contains("logjson"),
-                new AtomicInteger());
+        boolean json = context.request().params().contains("logjson");
+        Client client = new Client(context.vertx().getOrCreateContext(), response, level, json, new AtomicInteger());
         response.putHeader(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8")
                 .putHeader("X-Content-Type-Options", "nosniff");
         if (context.request().method().equals(HttpMethod.HEAD)) {
@@ -101,17 +97,9 @@ public final class MonitorRoute {
         String message = PlainText.escape(text.substring(0, Math.min(text.length(), MAX_LINE)));
         String module = event.getLoggerName().substring(event.getLoggerName().lastIndexOf('.') + 1);
         String time = event.getInstant().toString();
+        String level = event.getLevel().toString().toLowerCase(Locale.ROOT);
         return json
-                ? JsonObject.of(
-                                "@level",
-                                event.getLevel().toString().toLowerCase(Locale.ROOT),
-                                "@message",
-                                message,
-                                "@module",
-                                module,
-                                "@timestamp",
-                                time)
-                        + "\n"
+                ? JsonObject.of("@level", level, "@message", message, "@module", module, "@timestamp", time) + "\n"
                 : time + " [" + event.getLevel() + "] " + module + ": " + message + "\n";
     }
 }

@@ -67,10 +67,9 @@ final class RepeatLimit {
      * @return -1 to suppress it, otherwise the number of events of the same statement suppressed before it
      */
     synchronized long admit(ILoggingEvent event, long nowNanos) {
+        String pattern = NUMBERS.matcher(String.valueOf(event.getMessage())).replaceAll("0");
         Budget statement = statements.computeIfAbsent(
-                event.getLoggerName()
-                        + ' '
-                        + NUMBERS.matcher(String.valueOf(event.getMessage())).replaceAll("0"),
+                event.getLoggerName() + ' ' + pattern,
                 key -> new Budget(STATEMENT_BURST, STATEMENT_INTERVAL_NANOS, nowNanos));
         Budget text = texts.computeIfAbsent(
                 event.getLoggerName() + ' ' + event.getFormattedMessage(),

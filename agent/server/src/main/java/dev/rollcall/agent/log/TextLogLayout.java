@@ -31,17 +31,18 @@ final class TextLogLayout extends LayoutBase<ILoggingEvent> {
         String logger = event.getLoggerName();
         line.append(logger, logger.lastIndexOf('.') + 1, logger.length()).append(": ");
         line.append(oneLine(event.getFormattedMessage()));
-        List<KeyValuePair> pairs = event.getKeyValuePairs();
-        if (pairs != null) {
-            for (KeyValuePair pair : pairs) {
-                line.append(' ').append(pair.key).append('=').append(oneLine(pair.value));
-            }
+        for (KeyValuePair pair : pairs(event)) {
+            line.append(' ').append(pair.key).append('=').append(oneLine(pair.value));
         }
         line.append('\n');
         if (event.getThrowableProxy() != null) {
             appendStackTrace(line, ThrowableProxyUtil.asString(event.getThrowableProxy()));
         }
         return line.toString();
+    }
+
+    static List<KeyValuePair> pairs(ILoggingEvent event) {
+        return event.getKeyValuePairs() == null ? List.of() : event.getKeyValuePairs();
     }
 
     /** Further lines of a message are indented, so that they cannot pass for log lines. */

@@ -20,22 +20,13 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 
 /** {@code /v1/agent/reload}: POST has the errors of our API, and PUT those of Consul's. */
-public final class ReloadRoutes {
+public record ReloadRoutes(Reloader reloader, Gate gate) {
     private static final String PATH = "/v1/agent/reload";
 
     /** Some clients send {@code {}} or {@code null} for no body. */
     private static final int MAX_BODY_BYTES = 4;
 
     private static final int TOO_LARGE = 413;
-
-    private final BodyReader bodies = new BodyReader(new BodyMemory(Long.MAX_VALUE), MAX_BODY_BYTES);
-    private final Reloader reloader;
-    private final Gate gate;
-
-    public ReloadRoutes(Reloader reloader, Gate gate) {
-        this.reloader = reloader;
-        this.gate = gate;
-    }
 
     public void mountOn(Router router) {
         mount(router, HttpMethod.POST, Problem::send);
@@ -53,13 +44,13 @@ public final class ReloadRoutes {
     }
 
     private void refuseBody(RoutingContext context) {
-        bodies.read(context, body -> Future.succeededFuture())
+        String reason = "a reload takes no body: it reads the --services-file and --config-dir of the agent";
+        new BodyReader(new BodyMemory(Long.MAX_VALUE), MAX_BODY_BYTES)
+                .read(context, body -> Future.succeededFuture())
                 .onSuccess(none -> context.next())
                 .onFailure(cause -> context.fail(
                         cause instanceof RejectedException rejected && rejected.status() == TOO_LARGE
-                                ? new RejectedException(
-                                        400,
-                                        "a reload takes no body: it reads the --services-file and --config-dir of the agent")
+                                ? new RejectedException(400, reason)
                                 : cause));
     }
 

@@ -82,10 +82,8 @@ final class HeapSize {
         }
         collect();
         leaveSpace();
-        log.debug(
-                "reduced the heap from {} to {} bytes",
-                before,
-                Runtime.getRuntime().totalMemory());
+        long after = Runtime.getRuntime().totalMemory();
+        log.debug("reduced the heap from {} to {} bytes", before, after);
     }
 
     /**

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.runtime;
 
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -56,16 +56,9 @@ public final class ShutdownSteps {
 
     /** Runs a blocking step on a thread of its own, and waits as {@link #await} does. */
     public void run(Step step, Runnable blocking) {
-        Promise<Void> done = Promise.promise();
-        Thread thread = new Thread(
-                () -> {
-                    blocking.run();
-                    done.complete();
-                },
-                "stop-step");
-        thread.setUncaughtExceptionHandler((failed, cause) -> done.fail(cause));
-        thread.start();
-        await(step, done.future());
+        CompletableFuture<Void> done =
+                CompletableFuture.runAsync(blocking, task -> new Thread(task, "stop-step").start());
+        await(step, Future.fromCompletionStage(done));
     }
 
     /** Waits until the step has ended or its time is up. Logs a failure. */

@@ -13,7 +13,6 @@ import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.agent.client.WatchListener;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.DeleteRangeResponse;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
@@ -84,9 +83,7 @@ final class CallerStore {
 
     Future<DeleteRangeResponse> delete(ByteString key) {
         return call(
-                EtcdMethod.DELETE_RANGE,
-                DeleteRangeRequest.newBuilder().setKey(key).build(),
-                DeleteRangeResponse.parser());
+                EtcdMethod.DELETE_RANGE, TxnParts.delete(key).getRequestDeleteRange(), DeleteRangeResponse.parser());
     }
 
     private <T extends MessageLite> Future<T> call(EtcdMethod method, MessageLite request, Parser<T> parser) {
@@ -161,10 +158,7 @@ final class CallerStore {
 
     /** Selects the key with a prefix that was created first (ASCEND) or last (DESCEND). */
     static RangeRequest.Builder byCreation(ByteString prefix, SortOrder order) {
-        KeyRange keys = KeyRange.prefix(prefix);
-        return keys.request()
-                .setSortTarget(SortTarget.CREATE)
-                .setSortOrder(order)
-                .setLimit(1);
+        RangeRequest.Builder keys = KeyRange.prefix(prefix).request();
+        return keys.setSortTarget(SortTarget.CREATE).setSortOrder(order).setLimit(1);
     }
 }

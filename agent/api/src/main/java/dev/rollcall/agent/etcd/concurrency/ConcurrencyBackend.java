@@ -1,6 +1,5 @@
 package dev.rollcall.agent.etcd.concurrency;
 
-import com.google.protobuf.MessageLite;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -22,7 +21,7 @@ public record ConcurrencyBackend(Vertx vertx, Backend backend) implements Backen
             case UNLOCK, PROCLAIM, LEADER, RESIGN ->
                 new ShortCalls(new CallerStore(vertx, backend, context))
                         .call(method, request)
-                        .map(MessageLite::toByteArray)
+                        .map(response -> response.build().toByteArray())
                         .recover(error -> Future.failedFuture(CallerStore.asUnknown(error)));
             default -> backend.unary(method, request, context);
         };

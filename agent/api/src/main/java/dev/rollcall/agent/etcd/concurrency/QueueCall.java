@@ -167,19 +167,16 @@ final class QueueCall implements StreamCall {
             return;
         }
         store.range(RangeRequest.newBuilder().setKey(key).setKeysOnly(true))
-                .onComplete(
-                        own -> {
-                            if (own.getKvsCount() > 0 && own.getKvs(0).getCreateRevision() == created) {
-                                succeed(own.getHeader());
-                            } else {
-                                fail(new EtcdException(
-                                        GrpcStatus.UNKNOWN,
-                                        method == EtcdMethod.LOCK
-                                                ? "mutex: session is expired"
-                                                : ShortCalls.NOT_LEADER));
-                            }
-                        },
-                        cause -> store.retry(cause, this::checkOwnKey, this::fail));
+                .onComplete(this::foundOwnKey, cause -> store.retry(cause, this::checkOwnKey, this::fail));
+    }
+
+    private void foundOwnKey(RangeResponse own) {
+        if (own.getKvsCount() > 0 && own.getKvs(0).getCreateRevision() == created) {
+            succeed(own.getHeader());
+        } else {
+            String reason = method == EtcdMethod.LOCK ? "mutex: session is expired" : ShortCalls.NOT_LEADER;
+            fail(new EtcdException(GrpcStatus.UNKNOWN, reason));
+        }
     }
 
     private void succeed(ResponseHeader header) {
@@ -187,17 +184,12 @@ final class QueueCall implements StreamCall {
             return;
         }
         ended = true;
-        MessageLite response = method == EtcdMethod.LOCK
-                ? LockResponse.newBuilder().setHeader(header).setKey(key).build()
-                : CampaignResponse.newBuilder()
-                        .setHeader(entry)
-                        .setLeader(LeaderKey.newBuilder()
-                                .setName(name)
-                                .setKey(key)
-                                .setRev(created)
-                                .setLease(lease))
-                        .build();
-        sink.send(response.toByteArray());
+        LeaderKey.Builder leader =
+                LeaderKey.newBuilder().setName(name).setKey(key).setRev(created).setLease(lease);
+        MessageLite.Builder response = method == EtcdMethod.LOCK
+                ? LockResponse.newBuilder().setHeader(header).setKey(key)
+                : CampaignResponse.newBuilder().setHeader(entry).setLeader(leader);
+        sink.send(response.build().toByteArray());
         sink.end(null);
     }
 

@@ -27,7 +27,7 @@ record ShortCalls(CallerStore store) {
     private static final String NO_LEADER = "election: no leader";
     private static final String MISSING_LEADER = "\"leader\" field must be provided";
 
-    Future<MessageLite> call(EtcdMethod method, byte[] message) {
+    Future<MessageLite.Builder> call(EtcdMethod method, byte[] message) {
         return switch (method) {
             case UNLOCK -> unlock(Requests.parse(UnlockRequest.parser(), message));
             case LEADER -> leader(Requests.parse(LeaderRequest.parser(), message));
@@ -37,34 +37,29 @@ record ShortCalls(CallerStore store) {
         };
     }
 
-    private Future<MessageLite> unlock(UnlockRequest request) {
+    private Future<MessageLite.Builder> unlock(UnlockRequest request) {
         return store.delete(request.getKey())
-                .map(deleted -> UnlockResponse.newBuilder()
-                        .setHeader(deleted.getHeader())
-                        .build());
+                .map(deleted -> UnlockResponse.newBuilder().setHeader(deleted.getHeader()));
     }
 
-    private Future<MessageLite> leader(LeaderRequest request) {
-        return store.range(CallerStore.byCreation(CallerStore.prefix(request.getName()), SortOrder.ASCEND))
-                .map(found -> {
-                    if (found.getKvsCount() == 0) {
-                        throw new EtcdException(GrpcStatus.UNKNOWN, NO_LEADER);
-                    }
-                    return LeaderResponse.newBuilder()
-                            .setHeader(found.getHeader())
-                            .setKv(found.getKvs(0))
-                            .build();
-                });
+    private Future<MessageLite.Builder> leader(LeaderRequest request) {
+        ByteString prefix = CallerStore.prefix(request.getName());
+        return store.range(CallerStore.byCreation(prefix, SortOrder.ASCEND)).map(found -> {
+            if (found.getKvsCount() == 0) {
+                throw new EtcdException(GrpcStatus.UNKNOWN, NO_LEADER);
+            }
+            return LeaderResponse.newBuilder().setHeader(found.getHeader()).setKv(found.getKvs(0));
+        });
     }
 
-    private Future<MessageLite> proclaim(ProclaimRequest request) {
+    private Future<MessageLite.Builder> proclaim(ProclaimRequest request) {
         if (!request.hasLeader()) {
             return Future.failedFuture(new EtcdException(GrpcStatus.UNKNOWN, MISSING_LEADER));
         }
         LeaderKey leader = request.getLeader();
         return store.lease(leader.getLease())
                 .compose(lease -> proclaim(store, leader.getKey(), leader.getRev(), request.getValue(), lease))
-                .map(header -> ProclaimResponse.newBuilder().setHeader(header).build());
+                .map(header -> ProclaimResponse.newBuilder().setHeader(header));
     }
 
     /** Changes the value of a candidate's key, unless the key was deleted in the meantime. */
@@ -81,14 +76,12 @@ record ShortCalls(CallerStore store) {
                 });
     }
 
-    private Future<MessageLite> resign(ResignRequest request) {
+    private Future<MessageLite.Builder> resign(ResignRequest request) {
         if (!request.hasLeader()) {
             return Future.failedFuture(new EtcdException(GrpcStatus.UNKNOWN, MISSING_LEADER));
         }
         LeaderKey leader = request.getLeader();
         return store.deleteIfCreatedAt(leader.getKey(), leader.getRev())
-                .map(response -> ResignResponse.newBuilder()
-                        .setHeader(response.getHeader())
-                        .build());
+                .map(response -> ResignResponse.newBuilder().setHeader(response.getHeader()));
     }
 }

@@ -8,6 +8,7 @@ import dev.rollcall.agent.grpc.CallListener;
 import dev.rollcall.agent.grpc.GrpcService;
 import dev.rollcall.agent.grpc.ServerCall;
 import dev.rollcall.agent.grpc.ServiceRegistry;
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.netty.handler.codec.http2.Http2Headers;
@@ -48,20 +49,15 @@ public final class EtcdGrpcService {
         EtcdGrpcService etcd = new EtcdGrpcService(meters);
         others.accept(etcd.services);
         for (EtcdMethod method : EtcdMethod.values()) {
-            etcd.add(
-                    method.type(),
-                    method.service(),
-                    method.method(),
-                    (call, headers) -> start(backend, method, call, headers));
+            MeteredHandler handler = (call, headers) -> start(backend, method, call, headers);
+            etcd.add(method.type(), method.service(), method.method(), handler);
         }
         HealthService.addTo(etcd);
         if (reflection) {
             ReflectionService.addTo(etcd);
         }
-        return new GrpcService(
-                etcd.services,
-                Math.toIntExact(maxRequestBytes + OVERHEAD_BYTES),
-                CallErrors.status(EtcdError.TOO_MANY_REQUESTS.exception()));
+        GrpcStatus overloaded = CallErrors.status(EtcdError.TOO_MANY_REQUESTS.exception());
+        return new GrpcService(etcd.services, Math.toIntExact(maxRequestBytes + OVERHEAD_BYTES), overloaded);
     }
 
     /** Adds a method whose calls are counted. The type is that of {@link GrpcMetrics#of}. */

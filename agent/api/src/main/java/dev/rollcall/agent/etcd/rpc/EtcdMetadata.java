@@ -24,8 +24,8 @@ final class EtcdMetadata {
      */
     static CallContext context(ServerCall call, Http2Headers headers) {
         CharSequence version = headers.get(CLIENT_API_VERSION);
-        if (version != null) {
-            checkApiVersion(version.toString());
+        if (version != null && !isUtf8(version.toString())) {
+            throw EtcdError.INVALID_CLIENT_API_VERSION.exception();
         }
         CharSequence leader = headers.get(HAS_LEADER);
         return new CallContext(
@@ -35,13 +35,9 @@ final class EtcdMetadata {
                 call::onClosed);
     }
 
-    private static void checkApiVersion(String version) {
-        if (version.chars().allMatch(c -> c < 0x80)) {
-            return;
-        }
-        // A header arrives as its bytes, one to a char.
-        if (!ByteString.copyFrom(version, StandardCharsets.ISO_8859_1).isValidUtf8()) {
-            throw EtcdError.INVALID_CLIENT_API_VERSION.exception();
-        }
+    /** A header arrives as its bytes, one to a char. */
+    private static boolean isUtf8(String header) {
+        return header.chars().allMatch(c -> c < 0x80)
+                || ByteString.copyFrom(header, StandardCharsets.ISO_8859_1).isValidUtf8();
     }
 }

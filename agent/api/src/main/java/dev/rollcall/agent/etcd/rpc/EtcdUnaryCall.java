@@ -9,6 +9,7 @@ import dev.rollcall.agent.grpc.UnaryListener;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import io.vertx.core.Handler;
 
 /** Passes the request of a unary call to the backend, and the outcome back. */
 final class EtcdUnaryCall extends UnaryListener {
@@ -44,16 +45,14 @@ final class EtcdUnaryCall extends UnaryListener {
             call.call().closeAtDeadline();
             call.beginMessage(parts.size());
             sendRest(parts, parts.size());
-            return;
-        }
-        if (call.call().acceptsResponse(response.length)) {
+        } else if (call.call().acceptsResponse(response.length)) {
             call.send(response);
             call.call().close(GrpcStatus.OK);
-            return;
+        } else {
+            // A write has been applied, so it must not be reported as refused.
+            EtcdError error = method.kind() == EtcdMethod.Kind.READ ? EtcdError.TOO_MANY_REQUESTS : EtcdError.TIMEOUT;
+            fail(error.exception());
         }
-        // A write has been applied, so it must not be reported as refused.
-        EtcdError error = method.kind() == EtcdMethod.Kind.READ ? EtcdError.TOO_MANY_REQUESTS : EtcdError.TIMEOUT;
-        fail(error.exception());
     }
 
     /** Asks for each part when the client has read the one before. */
@@ -61,14 +60,11 @@ final class EtcdUnaryCall extends UnaryListener {
         if (bytes == 0) {
             call.call().close(GrpcStatus.OK);
         } else if (!receiver.isClosed()) {
-            call.call()
-                    .onWritable(() -> parts.next()
-                            .onComplete(
-                                    part -> {
-                                        call.call().sendPart(part);
-                                        sendRest(parts, bytes - part.length);
-                                    },
-                                    this::failMidway));
+            Handler<byte[]> send = part -> {
+                call.call().sendPart(part);
+                sendRest(parts, bytes - part.length);
+            };
+            call.call().onWritable(() -> parts.next().onComplete(send, this::failMidway));
         }
     }
 

@@ -69,13 +69,9 @@ public final class GrpcMetrics {
         }
 
         private Counter counter(String version) {
+            String[] labels = {"type", type, "client_api_version", version};
             return metrics.counter(
-                    "etcd_server_client_requests_total",
-                    "gRPC calls by API version of the client.",
-                    "type",
-                    type,
-                    "client_api_version",
-                    version);
+                    "etcd_server_client_requests_total", "gRPC calls by API version of the client.", labels);
         }
     }
 

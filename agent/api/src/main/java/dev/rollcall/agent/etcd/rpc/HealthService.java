@@ -1,6 +1,5 @@
 package dev.rollcall.agent.etcd.rpc;
 
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.StringValue;
 import dev.rollcall.agent.grpc.CallListener;
 import dev.rollcall.agent.grpc.UnaryListener;
@@ -53,11 +52,8 @@ final class HealthService {
     }
 
     /** Sends the status once and stays open, since the status never changes. */
-    private static final class Watch implements CallListener {
-        private final MeteredCall call;
-
-        Watch(MeteredCall call) {
-            this.call = call;
+    private record Watch(MeteredCall call) implements CallListener {
+        Watch {
             call.call().markLongLived();
         }
 
@@ -85,7 +81,6 @@ final class HealthService {
     }
 
     private static boolean isWholeServer(byte[] message) throws IOException {
-        StringValue service = StringValue.parser().parseFrom(CodedInputStream.newInstance(message));
-        return service.getValue().isEmpty();
+        return StringValue.parseFrom(message).getValue().isEmpty();
     }
 }

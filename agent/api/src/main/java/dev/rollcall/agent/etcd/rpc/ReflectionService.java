@@ -7,25 +7,21 @@ import dev.rollcall.agent.grpc.CallListener;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.AccessProto;
 import dev.rollcall.storage.api.ElectionProto;
-import dev.rollcall.storage.api.ErrorResponse;
-import dev.rollcall.storage.api.ExtensionNumberResponse;
-import dev.rollcall.storage.api.FileDescriptorResponse;
 import dev.rollcall.storage.api.ListServiceResponse;
 import dev.rollcall.storage.api.LockProto;
 import dev.rollcall.storage.api.ReflectionProto;
 import dev.rollcall.storage.api.Rpc;
 import dev.rollcall.storage.api.ServerReflectionRequest;
 import dev.rollcall.storage.api.ServerReflectionResponse;
-import dev.rollcall.storage.api.ServiceResponse;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** gRPC server reflection, by which tools such as grpcurl read the definitions of the services. */
-final class ReflectionService implements CallListener {
+record ReflectionService(MeteredCall call) implements CallListener {
     private static final String METHOD = "ServerReflectionInfo";
     private static final List<String> NAMES =
             List.of("grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection");
@@ -44,23 +40,19 @@ final class ReflectionService implements CallListener {
         static final Map<String, FileDescriptor> BY_SYMBOL = new TreeMap<>();
 
         static {
-            ROOTS.forEach(ProtoFiles::add);
+            ROOTS.stream().flatMap(ReflectionService::withImports).distinct().forEach(ProtoFiles::add);
         }
 
         private static void add(FileDescriptor file) {
-            if (BY_NAME.put(file.getName(), file) == null) {
-                file.getDependencies().forEach(ProtoFiles::add);
-                file.getServices().forEach(service -> {
-                    addSymbols(List.of(service));
-                    addSymbols(service.getMethods());
-                });
-                addSymbols(file.getMessageTypes());
-                file.getMessageTypes().forEach(message -> {
-                    addSymbols(message.getNestedTypes());
-                    addSymbols(message.getEnumTypes());
-                });
-                addSymbols(file.getEnumTypes());
-            }
+            BY_NAME.put(file.getName(), file);
+            addSymbols(file.getServices());
+            file.getServices().forEach(service -> addSymbols(service.getMethods()));
+            addSymbols(file.getMessageTypes());
+            file.getMessageTypes().forEach(message -> {
+                addSymbols(message.getNestedTypes());
+                addSymbols(message.getEnumTypes());
+            });
+            addSymbols(file.getEnumTypes());
         }
 
         private static void addSymbols(Collection<? extends GenericDescriptor> symbols) {
@@ -68,10 +60,7 @@ final class ReflectionService implements CallListener {
         }
     }
 
-    private final MeteredCall call;
-
-    private ReflectionService(MeteredCall call) {
-        this.call = call;
+    ReflectionService {
         call.call().markLongLived();
     }
 
@@ -95,46 +84,39 @@ final class ReflectionService implements CallListener {
         ServerReflectionResponse.Builder response = ServerReflectionResponse.newBuilder()
                 .setValidHost(request.getHost())
                 .setOriginalRequest(request);
-        return switch (request.getMessageRequestCase()) {
-            case LIST_SERVICES -> response.setListServicesResponse(services()).build();
-            case FILE_BY_FILENAME -> file(response, ProtoFiles.BY_NAME.get(request.getFileByFilename()));
-            case FILE_CONTAINING_SYMBOL -> file(response, ProtoFiles.BY_SYMBOL.get(request.getFileContainingSymbol()));
+        switch (request.getMessageRequestCase()) {
+            case LIST_SERVICES -> addServices(response.getListServicesResponseBuilder());
+            case FILE_BY_FILENAME -> addFile(response, ProtoFiles.BY_NAME.get(request.getFileByFilename()));
+            case FILE_CONTAINING_SYMBOL ->
+                addFile(response, ProtoFiles.BY_SYMBOL.get(request.getFileContainingSymbol()));
             case ALL_EXTENSION_NUMBERS_OF_TYPE ->
-                response.setAllExtensionNumbersResponse(ExtensionNumberResponse.newBuilder()
-                                .setBaseTypeName(request.getAllExtensionNumbersOfType()))
-                        .build();
-            default -> file(response, null);
-        };
+                response.getAllExtensionNumbersResponseBuilder()
+                        .setBaseTypeName(request.getAllExtensionNumbersOfType());
+            default -> addFile(response, null);
+        }
+        return response.build();
     }
 
-    private static ListServiceResponse services() {
-        ListServiceResponse.Builder list = ListServiceResponse.newBuilder();
+    private static void addServices(ListServiceResponse.Builder list) {
         ProtoFiles.ROOTS.stream()
                 .flatMap(file -> file.getServices().stream())
-                .forEach(service -> list.addService(ServiceResponse.newBuilder().setName(service.getFullName())));
-        return list.build();
+                .forEach(service -> list.addServiceBuilder().setName(service.getFullName()));
     }
 
     /** The file and its imports, so that the client need not ask again. */
-    private static ServerReflectionResponse file(ServerReflectionResponse.Builder to, @Nullable FileDescriptor file) {
+    private static void addFile(ServerReflectionResponse.Builder to, @Nullable FileDescriptor file) {
         if (file == null) {
-            return to.setErrorResponse(ErrorResponse.newBuilder()
-                            .setErrorCode(GrpcStatus.NOT_FOUND)
-                            .setErrorMessage("not found"))
-                    .build();
+            to.getErrorResponseBuilder().setErrorCode(GrpcStatus.NOT_FOUND).setErrorMessage("not found");
+        } else {
+            withImports(file)
+                    .distinct()
+                    .map(each -> each.toProto().toByteString())
+                    .forEach(to.getFileDescriptorResponseBuilder()::addFileDescriptorProto);
         }
-        Map<String, FileDescriptor> files = new LinkedHashMap<>();
-        collect(file, files);
-        FileDescriptorResponse.Builder response = FileDescriptorResponse.newBuilder();
-        files.values()
-                .forEach(each -> response.addFileDescriptorProto(each.toProto().toByteString()));
-        return to.setFileDescriptorResponse(response).build();
     }
 
-    private static void collect(FileDescriptor file, Map<String, FileDescriptor> to) {
-        if (to.put(file.getName(), file) == null) {
-            file.getDependencies().forEach(each -> collect(each, to));
-        }
+    private static Stream<FileDescriptor> withImports(FileDescriptor file) {
+        return Stream.concat(Stream.of(file), file.getDependencies().stream().flatMap(ReflectionService::withImports));
     }
 
     @Override

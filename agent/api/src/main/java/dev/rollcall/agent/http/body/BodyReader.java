@@ -57,7 +57,7 @@ public record BodyReader(BodyMemory memory, int maxBytes) {
                 && "100-continue".equalsIgnoreCase(request.getHeader(HttpHeaders.EXPECT))) {
             context.response().writeContinue();
         }
-        return new Body(context.vertx(), request).read();
+        return new Body().read(context.vertx(), request);
     }
 
     private long declaredLength(HttpServerRequest request) {
@@ -81,19 +81,13 @@ public record BodyReader(BodyMemory memory, int maxBytes) {
 
     /** A body that is arriving. Confined to the event loop of its request. */
     private final class Body {
-        private final Vertx vertx;
-        private final HttpServerRequest request;
+
         private final Promise<byte[]> value = Promise.promise();
         private final Buffer received = Buffer.buffer();
         private int lengthAtLastCheck;
         private long elapsedMs;
 
-        Body(Vertx vertx, HttpServerRequest request) {
-            this.vertx = vertx;
-            this.request = request;
-        }
-
-        Future<byte[]> read() {
+        Future<byte[]> read(Vertx vertx, HttpServerRequest request) {
             request.handler(this::receive);
             request.exceptionHandler(value::tryFail);
             request.endHandler(end -> value.tryComplete(received.getBytes()));
@@ -101,15 +95,9 @@ public record BodyReader(BodyMemory memory, int maxBytes) {
             long timer = vertx.setPeriodic(STALL_CHECK_MS, id -> check());
             return value.future().onComplete(done -> {
                 vertx.cancelTimer(timer);
-                forgetBody();
+                // An HTTP/1.1 connection keeps its last request, and with it these handlers, until the next one.
+                request.handler(null).endHandler(null).exceptionHandler(null);
             });
-        }
-
-        /** An HTTP/1.1 connection keeps its last request, and with it these handlers, until the next one. */
-        private void forgetBody() {
-            request.handler(null);
-            request.endHandler(null);
-            request.exceptionHandler(null);
         }
 
         private void receive(Buffer part) {

@@ -22,7 +22,7 @@ final class GatewayErrors {
     static void send(RoutingContext context, int maxBodyBytes) {
         Throwable cause = context.failure();
         if (cause instanceof EtcdException error) {
-            send(context, new GrpcStatus(error.code(), error.text()));
+            send(context, error.code(), error.text());
         } else {
             RequestFailures.respond(context, context.failure(), maxBodyBytes, GatewayErrors::sendHttp);
         }
@@ -37,19 +37,19 @@ final class GatewayErrors {
             case 413, 503 -> GrpcStatus.RESOURCE_EXHAUSTED;
             default -> GrpcStatus.INTERNAL;
         };
-        send(context, new GrpcStatus(code, text));
+        send(context, code, text);
     }
 
-    static void send(RoutingContext context, GrpcStatus status) {
+    static void send(RoutingContext context, int code, String text) {
         HttpServerResponse response = context.response();
         if (response.headWritten() || response.closed()) {
             return;
         }
-        response.setStatusCode(httpStatus(status.code())).putHeader(HttpHeaders.CONTENT_TYPE, "application/json");
-        if (status.code() == GrpcStatus.UNAUTHENTICATED) {
-            response.putHeader("WWW-Authenticate", status.message());
+        response.setStatusCode(httpStatus(code)).putHeader(HttpHeaders.CONTENT_TYPE, "application/json");
+        if (code == GrpcStatus.UNAUTHENTICATED) {
+            response.putHeader("WWW-Authenticate", text);
         }
-        response.end(Bodies.of(context, JsonEncoder.error(status.code(), status.message())));
+        response.end(Bodies.of(context, JsonEncoder.error(code, text)));
     }
 
     /** Source: grpc-gateway, {@code runtime/errors.go}. */

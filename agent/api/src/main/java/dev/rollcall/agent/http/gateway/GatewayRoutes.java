@@ -104,8 +104,7 @@ public final class GatewayRoutes {
         for (String path : PATHS) {
             router.route(path)
                     .handler(context -> GatewayErrors.send(
-                            context,
-                            new GrpcStatus(GrpcStatus.UNAVAILABLE, "this agent is starting: " + progress.get())));
+                            context, GrpcStatus.UNAVAILABLE, "this agent is starting: " + progress.get()));
         }
     }
 
@@ -113,11 +112,11 @@ public final class GatewayRoutes {
         GatewayMethod method = methods.get(context.normalizedPath().replaceFirst("^/v3beta/", "/v3/"));
         boolean webSocket = "websocket".equalsIgnoreCase(context.request().getHeader(HttpHeaders.UPGRADE));
         if (method == null) {
-            GatewayErrors.send(context, new GrpcStatus(GrpcStatus.NOT_FOUND, "Not Found"));
+            GatewayErrors.send(context, GrpcStatus.NOT_FOUND, "Not Found");
         } else if (webSocket && method.rpc().isServerStreaming()) {
             openWebSocket(context, method, context(context.request()));
         } else if (!context.request().method().equals(HttpMethod.POST)) {
-            GatewayErrors.send(context, new GrpcStatus(GrpcStatus.UNIMPLEMENTED, "Method Not Allowed"));
+            GatewayErrors.send(context, GrpcStatus.UNIMPLEMENTED, "Method Not Allowed");
         } else if (method.rpc().isServerStreaming()) {
             openStream(context, method, context(context.request()));
         } else {
@@ -163,18 +162,17 @@ public final class GatewayRoutes {
         Future<byte[]> response = method.method().kind() == EtcdMethod.Kind.WAIT
                 ? awaitResponse(context, method.method(), request, metadata)
                 : unary(method.method(), request, metadata);
-        return response.onComplete(
-                message -> {
-                    ResponseParts parts = metadata.receiver() == null
-                            ? null
-                            : metadata.receiver().parts();
-                    method.meter().sent(parts == null ? message.length : parts.size());
-                    method.meter().handled(GrpcStatus.OK.code(), System.nanoTime() - startedNanos);
-                },
-                cause -> method.meter()
-                        .handled(
-                                cause instanceof EtcdException error ? error.code() : GrpcStatus.INTERNAL,
-                                System.nanoTime() - startedNanos));
+        return response.onComplete((message, cause) -> {
+            int code = GrpcStatus.OK.code();
+            if (cause == null) {
+                PartsReceiver receiver = metadata.receiver();
+                ResponseParts parts = receiver == null ? null : receiver.parts();
+                method.meter().sent(parts == null ? message.length : parts.size());
+            } else {
+                code = cause instanceof EtcdException error ? error.code() : GrpcStatus.INTERNAL;
+            }
+            method.meter().handled(code, System.nanoTime() - startedNanos);
+        });
     }
 
     private Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext metadata) {
@@ -249,13 +247,9 @@ public final class GatewayRoutes {
                 .compose(body -> {
                     boolean many = method.rpc().isClientStreaming();
                     byte[] first = many ? new byte[0] : decode(method, body);
-                    GatewayStream stream = GatewayStream.open(
-                            context.vertx(),
-                            backend,
-                            method,
-                            metadata,
-                            unsent,
-                            new HttpOutput(context.response().setChunked(true)));
+                    HttpOutput output = new HttpOutput(context.response().setChunked(true));
+                    GatewayStream stream = new GatewayStream(context.vertx(), method, unsent, output);
+                    stream.open(backend, metadata);
                     ClientDisconnect.handle(context.response(), stream::cancel);
                     if (many) {
                         return stream.receive(body).onSuccess(all -> stream.halfClose());
@@ -271,10 +265,8 @@ public final class GatewayRoutes {
         if (!request.method().equals(HttpMethod.GET)
                 || request.getHeader("Sec-WebSocket-Key") == null
                 || !"13".equals(request.getHeader("Sec-WebSocket-Version"))) {
-            GatewayErrors.sendHttp(
-                    context,
-                    400,
-                    "invalid WebSocket handshake: use GET, Sec-WebSocket-Key and Sec-WebSocket-Version: 13");
+            String advice = "use GET, Sec-WebSocket-Key and Sec-WebSocket-Version: 13";
+            GatewayErrors.sendHttp(context, 400, "invalid WebSocket handshake: " + advice);
             return;
         }
         ClientMemory unsent = clients.memory(request.connection());
@@ -283,8 +275,8 @@ public final class GatewayRoutes {
         }
         request.toWebSocket()
                 .onSuccess(socket -> {
-                    GatewayStream stream = GatewayStream.open(
-                            context.vertx(), backend, method, metadata, unsent, new SocketOutput(socket));
+                    GatewayStream stream = new GatewayStream(context.vertx(), method, unsent, new SocketOutput(socket));
+                    stream.open(backend, metadata);
                     socket.textMessageHandler(
                             text -> receive(socket, stream, Buffer.buffer(text).getBytes()));
                     socket.binaryMessageHandler(text -> receive(socket, stream, text.getBytes()));
@@ -347,9 +339,7 @@ public final class GatewayRoutes {
         if (timeoutMs < 0) {
             throw new EtcdException(GrpcStatus.INVALID_ARGUMENT, "invalid grpc-timeout: " + timeout);
         }
-        return new CallContext(
-                Caller.ofHttp(request),
-                "true".equals(request.getHeader("Grpc-Metadata-" + CallContext.REQUIRE_LEADER_KEY)),
-                timeoutMs);
+        String leader = request.getHeader("Grpc-Metadata-" + CallContext.REQUIRE_LEADER_KEY);
+        return new CallContext(Caller.ofHttp(request), "true".equals(leader), timeoutMs);
     }
 }

@@ -58,7 +58,8 @@ final class GatewayStream implements StreamSink {
         void end();
     }
 
-    private GatewayStream(Vertx vertx, GatewayMethod method, ClientMemory memory, Output output) {
+    /** @param memory counts the unsent responses */
+    GatewayStream(Vertx vertx, GatewayMethod method, ClientMemory memory, Output output) {
         this.vertx = vertx;
         this.context = vertx.getOrCreateContext();
         this.memory = memory;
@@ -66,31 +67,18 @@ final class GatewayStream implements StreamSink {
         this.output = output;
     }
 
-    /**
-     * Opens a stream, and ends it at the client's deadline.
-     *
-     * @param memory counts the unsent responses
-     */
-    static GatewayStream open(
-            Vertx vertx,
-            Backend backend,
-            GatewayMethod method,
-            CallContext context,
-            ClientMemory memory,
-            Output output) {
-        GatewayStream stream = new GatewayStream(vertx, method, memory, output);
+    /** Opens the stream, and ends it at the client's deadline. */
+    void open(Backend backend, CallContext metadata) {
         method.meter().started(null);
-        stream.attempt(() -> {
-            StreamCall opened = backend.open(method.method(), context, stream);
-            if (!stream.ended) {
-                stream.call = opened;
+        attempt(() -> {
+            StreamCall opened = backend.open(method.method(), metadata, this);
+            if (!ended) {
+                call = opened;
             }
         });
-        if (context.timeoutMs() > 0 && !stream.ended) {
-            stream.deadlineTimer =
-                    vertx.setTimer(context.timeoutMs(), expired -> stream.fail(GatewayErrors.deadlineExceeded()));
+        if (metadata.timeoutMs() > 0 && !ended) {
+            deadlineTimer = vertx.setTimer(metadata.timeoutMs(), expired -> fail(GatewayErrors.deadlineExceeded()));
         }
-        return stream;
     }
 
     private void attempt(Runnable action) {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * field names as in the proto file or in camel case, numbers as text, names or numbers of enum values, and unknown fields.
  * Errors have the texts of Go's {@code protojson}, which etcd returns.
  */
-final class JsonDecoder {
+record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
     /** Without limits of its own: the size of the text is limited, and {@link JsonSyntax} limits its depth. */
     private static final StreamReadConstraints UNLIMITED = StreamReadConstraints.builder()
             .maxNestingDepth(Integer.MAX_VALUE)
@@ -52,17 +52,6 @@ final class JsonDecoder {
     private static final BigInteger MIN_INT64 = BigInteger.valueOf(Long.MIN_VALUE);
     private static final BigInteger MAX_INT64 = BigInteger.valueOf(Long.MAX_VALUE);
 
-    private final byte[] text;
-    private final JsonSyntax.Value value;
-    private final JsonParser parser;
-
-    private JsonDecoder(byte[] text, JsonSyntax.Value value) throws IOException {
-        this.text = text;
-        this.value = value;
-        // A shared factory would keep the field names, also unknown ones of any length.
-        this.parser = FACTORY.copy().createParser(text, value.start(), value.end() - value.start());
-    }
-
     /**
      * Returns the encoded message.
      *
@@ -71,7 +60,9 @@ final class JsonDecoder {
      */
     static byte[] decode(Descriptor type, byte[] text, JsonSyntax.Value value) {
         try {
-            return new JsonDecoder(text, value).decode(type);
+            // A shared factory would keep the field names, also unknown ones of any length.
+            JsonParser parser = FACTORY.copy().createParser(text, value.start(), value.end() - value.start());
+            return new JsonDecoder(text, value, parser).decode(type);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -122,11 +113,8 @@ final class JsonDecoder {
             if (field.getContainingOneof() != null) {
                 long oneof = 1L << field.getContainingOneof().getIndex();
                 if ((seenOneofs & oneof) != 0) {
-                    throw error(
-                            "",
-                            name,
-                            "error parsing " + raw(name) + ", oneof "
-                                    + field.getContainingOneof().getFullName() + " is already set");
+                    String group = field.getContainingOneof().getFullName();
+                    throw error("", name, "error parsing " + raw(name) + ", oneof " + group + " is already set");
                 }
                 seenOneofs |= oneof;
             }
@@ -260,10 +248,8 @@ final class JsonDecoder {
 
     private EtcdException invalidValue(FieldDescriptor field) {
         String type = field.getType().name().toLowerCase(java.util.Locale.ROOT);
-        return error(
-                "",
-                tokenStart(),
-                "invalid value for " + type + " field " + field.getJsonName() + ": " + raw(tokenStart()));
+        int start = tokenStart();
+        return error("", start, "invalid value for " + type + " field " + field.getJsonName() + ": " + raw(start));
     }
 
     private EtcdException unexpectedToken() {

@@ -33,8 +33,7 @@ final class JsonSyntax {
      */
     @Nullable
     Value next() {
-        skipSpace();
-        if (position == text.length) {
+        if (!hasNext()) {
             return null;
         }
         int start = position;
@@ -86,18 +85,14 @@ final class JsonSyntax {
     private boolean closes(boolean object) {
         skipSpace();
         int next = peek();
-        if (next != ',' && next != (object ? '}' : ']')) {
-            throw invalid(object ? "after object key:value pair" : "after array element");
-        }
-        position++;
-        if (next != ',') {
-            return true;
-        }
-        if (object) {
+        require(
+                next == ',' || next == (object ? '}' : ']'),
+                object ? "after object key:value pair" : "after array element");
+        if (next == ',' && object) {
             skipSpace();
             readKey();
         }
-        return false;
+        return next != ',';
     }
 
     private void readKey() {
@@ -145,27 +140,27 @@ final class JsonSyntax {
     }
 
     private void readNumber() {
-        if (peek() == '-') {
-            position++;
-        }
+        skipOneOf("-");
         boolean zero = peek() == '0';
         require(isDigit(), "in numeric literal");
         if (!zero) {
             skipDigits();
         }
-        if (position < text.length && peek() == '.') {
-            position++;
+        if (skipOneOf(".")) {
             require(isDigit(), "after decimal point in numeric literal");
             skipDigits();
         }
-        if (position < text.length && (peek() == 'e' || peek() == 'E')) {
-            position++;
-            if (peek() == '+' || peek() == '-') {
-                position++;
-            }
+        if (skipOneOf("eE")) {
+            skipOneOf("+-");
             require(isDigit(), "in exponent of numeric literal");
             skipDigits();
         }
+    }
+
+    private boolean skipOneOf(String characters) {
+        boolean found = position < text.length && characters.indexOf(text[position]) >= 0;
+        position += found ? 1 : 0;
+        return found;
     }
 
     private boolean isDigit() {

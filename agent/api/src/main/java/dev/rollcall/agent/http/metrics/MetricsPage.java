@@ -31,11 +31,8 @@ public final class MetricsPage {
     }
 
     private synchronized Future<Buffer> nextPage() {
-        Promise<Buffer> nextPage = next;
-        if (nextPage == null) {
-            nextPage = Promise.promise();
-            next = nextPage;
-        }
+        Promise<Buffer> nextPage = next == null ? Promise.promise() : next;
+        next = nextPage;
         if (!rendering) {
             render(nextPage);
         }

@@ -45,10 +45,8 @@ public final class Forwarding {
         RoutingContext context = query.context;
         if (open.incrementAndGet() > voter.maxRequests()) {
             open.decrementAndGet();
-            throw new RejectedException(
-                    503,
-                    "too many open queries over all services (limit " + voter.maxRequests()
-                            + "): ask a voter, or ask for single services");
+            String reason = "too many open queries over all services (limit " + voter.maxRequests() + ")";
+            throw new RejectedException(503, reason + ": ask a voter, or ask for single services");
         }
         HttpServerRequest request = context.request();
         MultiMap headers = MultiMap.caseInsensitiveMultiMap()

@@ -61,9 +61,8 @@ final class Lexer {
         } else if ("()[].".indexOf(next) >= 0) {
             at++;
         } else {
-            throw new FilterException(
-                    start + 1,
-                    "unexpected '" + text.substring(at, text.offsetByCodePoints(at, 1)) + "': " + QUOTING_HINT);
+            String found = Character.toString(text.codePointAt(at));
+            throw new FilterException(start + 1, "unexpected '" + found + "': " + QUOTING_HINT);
         }
         add(Kind.SYMBOL, text.substring(start, at), start);
         if (next == '.') {
@@ -89,13 +88,8 @@ final class Lexer {
         at++;
         StringBuilder content = new StringBuilder();
         while (at < text.length() && text.charAt(at) != quote) {
-            if (quote == '"' && text.charAt(at) == '\\') {
-                at++;
-                content.append(escaped());
-            } else {
-                content.append(text.charAt(at));
-                at++;
-            }
+            char next = text.charAt(at++);
+            content.append(quote == '"' && next == '\\' ? escaped() : next);
         }
         if (at == text.length()) {
             throw new FilterException(start + 1, "this string has no closing " + quote);

@@ -4,7 +4,9 @@ import dev.rollcall.agent.catalog.filter.FilterFields.Operator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Recursive descent parser for filters. Grammar:
@@ -39,10 +41,7 @@ final class Parser<S, T> {
     static <S, T> Expression<T> parse(List<Token> tokens, FilterFields<S, T> fields) {
         Parser<S, T> parser = new Parser<>(tokens, fields);
         Expression<T> whole = parser.or();
-        Token rest = parser.peek();
-        if (rest.kind() != Token.Kind.END) {
-            throw expected(rest, "'and', 'or' or the end");
-        }
+        parser.expect(next -> next.kind() == Token.Kind.END, "'and', 'or' or the end");
         return whole;
     }
 
@@ -73,10 +72,7 @@ final class Parser<S, T> {
         }
         at++;
         Expression<T> inner = nested(first, this::or);
-        Token closing = next();
-        if (!closing.isSymbol(")")) {
-            throw expected(closing, "'and', 'or' or the ')' for character " + first.position());
-        }
+        expect(next -> next.isSymbol(")"), "'and', 'or' or the ')' for character " + first.position());
         return inner;
     }
 
@@ -117,18 +113,13 @@ final class Parser<S, T> {
         }
         if (operator.isWord("is")) {
             boolean negated = skip("not");
-            Token word = next();
-            if (!word.isWord("empty")) {
-                throw expected(word, negated ? "'empty'" : "'empty' or 'not empty'");
-            }
+            expect(next -> next.isWord("empty"), negated ? "'empty'" : "'empty' or 'not empty'");
             fields.require(selector, Operator.IS_EMPTY, operator.position());
             return negatedIf(negated, fields.empty(selector));
         }
         if (operator.isWord("not")) {
-            Token negated = next();
-            if (!negated.isWord("contains") && !negated.isWord("matches")) {
-                throw expected(negated, "'contains', 'matches' or 'in'");
-            }
+            Token negated =
+                    expect(next -> next.isWord("contains") || next.isWord("matches"), "'contains', 'matches' or 'in'");
             return fields.negated(containsOrMatches(selector, negated));
         }
         return containsOrMatches(selector, operator);
@@ -181,31 +172,24 @@ final class Parser<S, T> {
 
     /** Splits a JSON pointer (RFC 6901), an alternative syntax for selectors. */
     private static List<String> pointer(String text) {
-        List<String> path = new ArrayList<>();
-        for (String part : text.substring(1).split("/", -1)) {
-            path.add(part.replace("~1", "/").replace("~0", "~"));
-        }
-        return path;
+        return Stream.of(text.substring(1).split("/", -1))
+                .map(part -> part.replace("~1", "/").replace("~0", "~"))
+                .toList();
     }
 
     /** Parses a string, a number, or a word followed by its path. */
     private List<String> operand(String expected) {
-        Token first = next();
-        if (first.kind() == Token.Kind.END || first.kind() == Token.Kind.SYMBOL) {
-            throw expected(first, expected);
-        }
+        Token first = expect(next -> next.kind() != Token.Kind.END && next.kind() != Token.Kind.SYMBOL, expected);
         List<String> path = new ArrayList<>(List.of(first.text()));
         while (first.kind() == Token.Kind.WORD && (peek().isSymbol(".") || peek().isSymbol("["))) {
-            boolean dot = next().isSymbol(".");
-            Token key = next();
-            if (key.kind() != (dot ? Token.Kind.WORD : Token.Kind.STRING)) {
-                throw expected(key, dot ? "a name after the dot" : "a key in double quotes");
+            Token key;
+            if (next().isSymbol(".")) {
+                key = expect(next -> next.kind() == Token.Kind.WORD, "a name after the dot");
+            } else {
+                key = expect(next -> next.kind() == Token.Kind.STRING, "a key in double quotes");
+                expect(next -> next.isSymbol("]"), "']'");
             }
             path.add(key.text());
-            Token closing = dot ? key : next();
-            if (!dot && !closing.isSymbol("]")) {
-                throw expected(closing, "']'");
-            }
         }
         return path;
     }
@@ -219,6 +203,13 @@ final class Parser<S, T> {
         Token token = tokens.get(at);
         at = Math.min(at + 1, tokens.size() - 1);
         return token;
+    }
+
+    private Token expect(Predicate<Token> valid, String expected) {
+        if (!valid.test(peek())) {
+            throw expected(peek(), expected);
+        }
+        return next();
     }
 
     private boolean skip(String word) {

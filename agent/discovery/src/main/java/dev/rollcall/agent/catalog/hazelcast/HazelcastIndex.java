@@ -41,21 +41,18 @@ public final class HazelcastIndex implements InstanceIndex {
 
     private final HazelcastInstance hazelcast;
     private final IMap<String, IndexedInstance> map;
-    private final Map<String, IndexedInstance> entries;
+    private final Map<String, IndexedInstance> entries = new ConcurrentHashMap<>();
     /** Indexed instances of each service. */
     private final Map<String, List<Instance>> indexed = new HashMap<>();
 
     private @Nullable TableSnapshot currentSnapshot;
 
-    private HazelcastIndex(HazelcastInstance hazelcast, Map<String, IndexedInstance> entries) {
-        this.hazelcast = hazelcast;
-        this.map = hazelcast.getMap(MAP);
-        this.entries = entries;
-    }
-
     /** Starts Hazelcast with an empty map. */
     public static HazelcastIndex start() {
-        Map<String, IndexedInstance> entries = new ConcurrentHashMap<>();
+        return new HazelcastIndex();
+    }
+
+    private HazelcastIndex() {
         Config config = new Config();
         // Store references, because serialized copies would double the memory.
         config.getSerializationConfig()
@@ -70,7 +67,8 @@ public final class HazelcastIndex implements InstanceIndex {
         // No BITMAP index: in measurements it made compound queries 8 to 24 times slower.
         HASHED.forEach(attribute -> map.addIndexConfig(new IndexConfig(IndexType.HASH, attribute)));
         map.addIndexConfig(new IndexConfig(IndexType.SORTED, "port"));
-        return new HazelcastIndex(EmbeddedHazelcast.start(config, "catalog-" + STARTED.incrementAndGet()), entries);
+        this.hazelcast = EmbeddedHazelcast.start(config, "catalog-" + STARTED.incrementAndGet());
+        this.map = hazelcast.getMap(MAP);
     }
 
     @Override

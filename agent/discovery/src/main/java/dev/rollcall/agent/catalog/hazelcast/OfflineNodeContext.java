@@ -73,17 +73,12 @@ final class OfflineNodeContext extends DefaultNodeContext {
 
     /** Implements an interface. A method without a given behaviour does nothing, and returns an empty value or null. */
     private static final class NullObject<T> implements InvocationHandler {
-        private static final Map<Class<?>, Object> EMPTY = Map.of(
-                boolean.class,
-                false,
-                long.class,
-                0L,
-                Collection.class,
-                List.of(),
-                List.class,
-                List.of(),
-                Map.class,
-                Map.of());
+        private static final Map<Class<?>, Object> EMPTY = Map.ofEntries(
+                Map.entry(boolean.class, false),
+                Map.entry(long.class, 0L),
+                Map.entry(Collection.class, List.of()),
+                Map.entry(List.class, List.of()),
+                Map.entry(Map.class, Map.of()));
 
         private final Class<T> type;
         private final Map<String, Supplier<?>> results = new HashMap<>();

@@ -30,15 +30,13 @@ final class AuthFlags {
             warnings.add(
                     "with --require-read-permission and authentication, DNS shows only what --read-user may read, and there is none");
         }
+        MemberConfig.Auth defaults = MemberConfig.Auth.DEFAULT;
+        Optional<MemberConfig.Jwt> jwt = settings.value(Flag.AUTH_TOKEN, Optional.empty(), text -> jwt(text, settings));
+        int ttlSeconds =
+                settings.number(Flag.AUTH_TOKEN_TTL, (int) defaults.tokenTtl().toSeconds(), 1, Integer.MAX_VALUE);
+        int cost = settings.number(Flag.BCRYPT_COST, defaults.bcryptCost(), 4, 31);
         return new AgentConfig.Auth(
-                new MemberConfig.Auth(
-                        settings.value(Flag.AUTH_TOKEN, Optional.<MemberConfig.Jwt>empty(), text -> jwt(text, settings))
-                                .orElse(null),
-                        settings.value(
-                                Flag.AUTH_TOKEN_TTL,
-                                MemberConfig.Auth.DEFAULT.tokenTtl(),
-                                text -> Duration.ofSeconds(Values.number(text, 1, Integer.MAX_VALUE))),
-                        settings.number(Flag.BCRYPT_COST, MemberConfig.Auth.DEFAULT.bcryptCost(), 4, 31)),
+                new MemberConfig.Auth(jwt.orElse(null), Duration.ofSeconds(ttlSeconds), cost),
                 credentials(settings, Flag.AGENT_USER, Flag.AGENT_PASSWORD_FILE, warnings),
                 credentials(settings, Flag.READ_USER, Flag.READ_PASSWORD_FILE, warnings),
                 settings.choice(Flag.ANONYMOUS_HOSTS, AccessPolicy.Hosts.LOCAL, "local", "all", "none"),

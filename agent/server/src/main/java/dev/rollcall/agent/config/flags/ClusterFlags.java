@@ -110,10 +110,8 @@ record ClusterFlags(Settings settings, String name, List<String> join) {
         List<HttpUrl> listen = settings.value(Flag.LISTEN_PEER_URLS, List.of(), Values::urls);
         Map<String, List<HttpUrl>> initialCluster =
                 settings.value(Flag.INITIAL_CLUSTER, Map.of(), text -> members(text, firstStart));
-        List<HttpUrl> advertise = settings.value(
-                Flag.INITIAL_ADVERTISE_PEER_URLS,
-                initialCluster.getOrDefault(name, List.of(DEFAULT_PEER_URL)),
-                Values::urls);
+        List<HttpUrl> listed = initialCluster.getOrDefault(name, List.of(DEFAULT_PEER_URL));
+        List<HttpUrl> advertise = settings.value(Flag.INITIAL_ADVERTISE_PEER_URLS, listed, Values::urls);
         Map<String, List<HttpUrl>> members =
                 initialCluster.isEmpty() && firstStart ? Map.of(name, advertise) : initialCluster;
         if (firstStart) {
@@ -125,27 +123,17 @@ record ClusterFlags(Settings settings, String name, List<String> join) {
             throw new ConfigException("--election-timeout of " + electionMs + " ms must be at least 5 times"
                     + " --heartbeat-interval of " + heartbeatMs + " ms");
         }
-        boolean existing = settings.value(
-                Flag.INITIAL_CLUSTER_STATE,
-                false,
-                text -> Values.word(text, "new", "existing").equals("existing"));
+        String state = settings.value(Flag.INITIAL_CLUSTER_STATE, "new", text -> Values.word(text, "new", "existing"));
         AgentConfig.DiscoveryService discovery = firstStart ? DiscoveryFlags.read(settings) : null;
         String token = discovery == null
                 ? settings.value(Flag.INITIAL_CLUSTER_TOKEN, "etcd-cluster", text -> text)
                 : discovery.token();
-        return new AgentConfig.Cluster(
-                join,
-                listen,
-                new MemberConfig.Bootstrap(
-                        advertise,
-                        Collections.unmodifiableMap(members),
-                        existing,
-                        token,
-                        settings.bool(Flag.FORCE_NEW_CLUSTER, false)),
-                discovery,
-                settings.bool(Flag.STRICT_RECONFIG_CHECK, true),
-                voters(),
-                new MemberConfig.Timing(heartbeatMs, electionMs));
+        boolean forceNew = settings.bool(Flag.FORCE_NEW_CLUSTER, false);
+        boolean strict = settings.bool(Flag.STRICT_RECONFIG_CHECK, true);
+        MemberConfig.Bootstrap bootstrap = new MemberConfig.Bootstrap(
+                advertise, Collections.unmodifiableMap(members), state.equals("existing"), token, forceNew);
+        MemberConfig.Timing timing = new MemberConfig.Timing(heartbeatMs, electionMs);
+        return new AgentConfig.Cluster(join, listen, bootstrap, discovery, strict, voters(), timing);
     }
 
     /** Whether the operator decides which members the cluster has. */

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.config.flags;
 
 import java.util.EnumSet;
-import java.util.Map;
 import java.util.Set;
 
 /** Describes the flags that were set, without secrets, for support bundles. */
@@ -21,13 +20,10 @@ final class ConfigReport {
     /** Returns one line for each flag: how it was set, and its value. */
     static String of(Settings settings) {
         StringBuilder lines = new StringBuilder();
-        for (Map.Entry<Flag, Settings.Setting> flag : settings.given().entrySet()) {
-            String value = String.join(",", flag.getValue().values());
-            lines.append(flag.getValue().origin())
-                    .append('=')
-                    .append(HIDDEN.contains(flag.getKey()) ? "(hidden)" : value)
-                    .append('\n');
-        }
+        settings.given().forEach((flag, setting) -> {
+            String value = HIDDEN.contains(flag) ? "(hidden)" : String.join(",", setting.values());
+            lines.append(setting.origin() + "=" + value + "\n");
+        });
         return lines.toString();
     }
 }

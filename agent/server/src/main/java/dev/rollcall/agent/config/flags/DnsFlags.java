@@ -20,6 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Parses the DNS flags. */
@@ -93,22 +94,22 @@ final class DnsFlags {
     }
 
     private static List<HostPort> addresses(String text) throws ConfigException {
-        Set<HostPort> addresses = new LinkedHashSet<>();
-        for (String address : Values.list(text)) {
-            try {
-                addresses.add(HostPort.parse(address));
-            } catch (InvalidServiceException e) {
-                throw new ConfigException(
-                        "'" + address + "' is not of the form address:port, such as 0.0.0.0:8600 or [::]:8600");
-            }
-        }
-        if (addresses.isEmpty()) {
-            throw new ConfigException("no address given: expected address:port");
-        }
+        Set<HostPort> addresses =
+                new LinkedHashSet<>(Settings.list(text, DnsFlags::address, "no address given: expected address:port"));
+
         // A socket bound to [::] also accepts IPv4.
         addresses.removeIf(
                 address -> address.host().equals("0.0.0.0") && addresses.contains(new HostPort("::", address.port())));
         return List.copyOf(addresses);
+    }
+
+    private static HostPort address(String text) throws ConfigException {
+        try {
+            return HostPort.parse(text);
+        } catch (InvalidServiceException e) {
+            throw new ConfigException(
+                    "'" + text + "' is not of the form address:port, such as 0.0.0.0:8600 or [::]:8600");
+        }
     }
 
     private static HostPort recursor(String server) throws ConfigException {
@@ -127,11 +128,8 @@ final class DnsFlags {
     private static String domain(String text) throws ConfigException {
         String lower = text.strip().toLowerCase(Locale.ROOT);
         String domain = lower.endsWith(".") ? lower.substring(0, lower.length() - 1) : lower;
-        boolean legal = domain.length() <= DnsZone.MAX_DOMAIN_LENGTH;
-        for (String label : domain.split("\\.", -1)) {
-            legal &= DnsLabel.isLegal(label);
-        }
-        if (!legal) {
+        boolean legal = Stream.of(domain.split("\\.", -1)).allMatch(DnsLabel::isLegal);
+        if (!legal || domain.length() > DnsZone.MAX_DOMAIN_LENGTH) {
             throw new ConfigException("'" + text + "' is not a domain of at most " + DnsZone.MAX_DOMAIN_LENGTH
                     + " characters, such as rollcall, consul or svc.example.com");
         }

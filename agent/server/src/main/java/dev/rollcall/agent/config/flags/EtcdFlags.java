@@ -87,8 +87,9 @@ final class EtcdFlags {
                 + " log-rotation-config-json");
         add(null, false, "discovery-fallback", "proxy", "exit");
 
-        refuse(DISCOVERY, "discovery discovery-srv discovery-srv-name discovery-proxy");
-        REPLACED.forEach((name, successor) -> refuse("is not supported: use --" + successor.flag(), name));
+        names("discovery discovery-srv discovery-srv-name discovery-proxy")
+                .forEach(name -> add(DISCOVERY, false, name));
+        REPLACED.forEach((name, successor) -> add("is not supported: use --" + successor.flag(), false, name));
 
         explain(LOG_DIR, false, "wal-dir");
         explain(ROTATION, true, "enable-log-rotation", "false");
@@ -120,10 +121,6 @@ final class EtcdFlags {
 
     private static void ignoreBool(String harmless, String names) {
         names(names).forEach(name -> add(null, true, name, harmless));
-    }
-
-    private static void refuse(String why, String names) {
-        names(names).forEach(name -> add(why, false, name));
     }
 
     private static void add(@Nullable String refusal, boolean bool, String name, String... harmless) {

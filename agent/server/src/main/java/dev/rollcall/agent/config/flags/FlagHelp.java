@@ -37,10 +37,7 @@ public final class FlagHelp {
                     String head = "--" + flag.flag() + " " + flag.placeholder();
                     String line = String.format(Locale.ROOT, "  %-42s %s", head, defaultText(flag));
                     text.append(line.stripTrailing()).append('\n');
-                    text.append("      ")
-                            .append(flag.meaning())
-                            .append(repeatedNote(flag))
-                            .append('\n');
+                    text.append("      ").append(flag.meaning() + repeatedNote(flag) + "\n");
                 }
             }
         }

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param warnings receives the warnings to log at startup
  */
 record ServiceFlags(Settings settings, @Nullable String defaultAddress, String zone, List<String> warnings) {
+    private static final int MAX_IN_A_ROW = 100;
     private static final List<Flag> CHECK_FLAGS = List.of(
             Flag.CHECK_INTERVAL,
             Flag.CHECK_TIMEOUT,
@@ -60,14 +61,9 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
         if (service == null) {
             requireNoServiceFlags();
         }
-        return new ServicesFile.Source(
-                service == null ? null : fromFlags(service),
-                settings.get(Flag.SERVICES_FILE),
-                configDirs(agent),
-                node,
-                defaultAddress,
-                zone,
-                agent);
+        ServiceDefinition ofFlags = service == null ? null : fromFlags(service);
+        Settings.Setting files = settings.get(Flag.SERVICES_FILE);
+        return new ServicesFile.Source(ofFlags, files, configDirs(agent), node, defaultAddress, zone, agent);
     }
 
     private @Nullable ConfigDirs configDirs(String agent) throws ConfigException {
@@ -120,9 +116,10 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
         if (Set.copyOf(plain).size() > 1) {
             warnings.add(ports.origin() + RepeatedFlags.ONLY_LAST);
         }
-        Settings.Setting last =
-                plain.isEmpty() ? null : new Settings.Setting(plain, ports.origin(), ports.onStartLine());
-        return Settings.parse(last, 0, text -> (int) Values.number(text, 1, 65_535));
+
+        return plain.isEmpty()
+                ? 0
+                : ports.parse(plain.get(plain.size() - 1), text -> (int) Values.number(text, 1, 65_535));
     }
 
     private void labels(ServiceDefinition.Builder service) throws ConfigException {
@@ -134,12 +131,7 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
         if (meta != null) {
             Set<String> keys = new HashSet<>();
             for (String text : meta.values()) {
-                Map.Entry<String, String> pair;
-                try {
-                    pair = Values.pair(text);
-                } catch (ConfigException e) {
-                    throw meta.wrong(e.line());
-                }
+                Map.Entry<String, String> pair = meta.parse(text, Values::pair);
                 if (!keys.add(pair.getKey())) {
                     warnings.add(meta.origin() + ": the key " + pair.getKey() + RepeatedFlags.ONLY_LAST);
                 }
@@ -185,11 +177,11 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
                 CheckDefinition defaults = check.build();
                 // With the default, one refused connection is enough.
                 if (settings.has(Flag.CHECK_FALL)) {
-                    check.fall(count(Flag.CHECK_FALL, defaults.fall()));
+                    check.fall(settings.number(Flag.CHECK_FALL, defaults.fall(), 1, MAX_IN_A_ROW));
                 }
                 checks.add(check.interval(settings.duration(Flag.CHECK_INTERVAL, defaults.interval()))
                         .timeout(settings.duration(Flag.CHECK_TIMEOUT, defaults.timeout()))
-                        .rise(count(Flag.CHECK_RISE, defaults.rise()))
+                        .rise(settings.number(Flag.CHECK_RISE, defaults.rise(), 1, MAX_IN_A_ROW))
                         .tag(tags.get(checks.size()))
                         .build());
             }
@@ -254,9 +246,5 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
     private @Nullable String text(Flag flag, @Nullable String defaultValue) {
         Settings.Setting given = settings.get(flag);
         return given == null ? defaultValue : given.value();
-    }
-
-    private int count(Flag flag, int defaultValue) throws ConfigException {
-        return settings.number(flag, defaultValue, 1, 100);
     }
 }

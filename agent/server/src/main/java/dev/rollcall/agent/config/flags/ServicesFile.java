@@ -23,15 +23,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Parses a YAML file of {@code --services-file}: a list {@code services} with entries for {@link ServiceConfig}.
  * Errors name line and column, and unknown keys are errors.
+ *
+ * @param services those of this and earlier files
  */
-final class ServicesFile {
-    private final Source source;
-    private final Path file;
-    private final Consumer<String> warnings;
-    /** The services of this and earlier files. */
-    private final Map<String, Placed> services;
+record ServicesFile(Source source, Path file, Map<String, Placed> services, Consumer<String> warnings) {
 
-    private record Placed(ServiceDefinition service, String place) {}
+    record Placed(ServiceDefinition service, String place) {}
 
     /**
      * The configured services.
@@ -60,11 +57,10 @@ final class ServicesFile {
                 throws ConfigException {
             Configured own = new Configured(services, node);
             Configured all = configDirs == null ? own : configDirs.read(reader, own, warnings);
-            return new Configured(
-                    all.services().stream()
-                            .map(one -> one.equals(ofFlags) ? one : Registrar.withDefaults(one, defaultZone))
-                            .toList(),
-                    all.node());
+            List<ServiceDefinition> withZones = all.services().stream()
+                    .map(one -> one.equals(ofFlags) ? one : Registrar.withDefaults(one, defaultZone))
+                    .toList();
+            return new Configured(withZones, all.node());
         }
 
         private List<ServiceDefinition> loadServices(List<String> warnings) throws ConfigException {
@@ -113,7 +109,8 @@ final class ServicesFile {
             }
             for (Map.Entry<Path, String> text : texts.entrySet()) {
                 try {
-                    new ServicesFile(this, text.getKey(), services, warnings).read(YamlNode.parse(text.getValue()));
+                    Consumer<String> ofFile = warning -> warnings.add(text.getKey() + ": " + warning);
+                    new ServicesFile(this, text.getKey(), services, ofFile).read(YamlNode.parse(text.getValue()));
                 } catch (ConfigException e) {
                     throw new ConfigException(text.getKey() + ": " + e.line());
                 }
@@ -121,13 +118,6 @@ final class ServicesFile {
             return DefaultIds.distinct(
                     services.values().stream().map(Placed::service).toList(), agent, warnings);
         }
-    }
-
-    private ServicesFile(Source source, Path file, Map<String, Placed> services, List<String> warnings) {
-        this.source = source;
-        this.file = file;
-        this.services = services;
-        this.warnings = warning -> warnings.add(file + ": " + warning);
     }
 
     private void read(@Nullable YamlNode root) throws ConfigException {

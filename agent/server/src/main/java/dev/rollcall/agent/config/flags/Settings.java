@@ -37,6 +37,15 @@ final class Settings {
             return values.get(values.size() - 1);
         }
 
+        /** Parses one of the values. Errors name the flag or variable. */
+        <T> T parse(String text, Values.Reader<T> reader) throws ConfigException {
+            try {
+                return reader.read(text);
+            } catch (ConfigException e) {
+                throw wrong(e.line());
+            }
+        }
+
         ConfigException wrong(String what) {
             return new ConfigException(origin + ": " + what);
         }
@@ -412,13 +421,6 @@ final class Settings {
 
     /** Parses a setting, or returns the default if it is not set. Errors name the flag or variable. */
     static <T> T parse(@Nullable Setting setting, T defaultValue, Values.Reader<T> reader) throws ConfigException {
-        if (setting == null) {
-            return defaultValue;
-        }
-        try {
-            return reader.read(setting.value());
-        } catch (ConfigException e) {
-            throw setting.wrong(e.line());
-        }
+        return setting == null ? defaultValue : setting.parse(setting.value(), reader);
     }
 }

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -356,10 +357,8 @@ final class TlsFlags {
         for (int version = max; version >= min; version--) {
             versions.add(VERSIONS.get(version).replace("TLS", "TLSv"));
         }
-        List<String> suites = new ArrayList<>();
-        for (String suite : names(Flag.CIPHER_SUITES)) {
-            suites.add(SHORT_SUITES.contains(suite) ? suite + "_SHA256" : suite);
-        }
+        List<String> suites = new ArrayList<>(names(Flag.CIPHER_SUITES));
+        suites.replaceAll(suite -> SHORT_SUITES.contains(suite) ? suite + "_SHA256" : suite);
         if (!suites.isEmpty()) {
             requireSupported(suites);
             if (min == 1) {
@@ -381,13 +380,11 @@ final class TlsFlags {
         Set<String> supported = TlsCredentials.supportedCipherSuites();
         for (String suite : suites) {
             if (!supported.contains(suite)) {
-                throw new ConfigException("--cipher-suites: '" + suite + "' is not supported: use some of "
-                        + String.join(
-                                ", ",
-                                supported.stream()
-                                        .filter(name -> name.startsWith("TLS_"))
-                                        .sorted()
-                                        .toList()));
+                String choices = supported.stream()
+                        .filter(name -> name.startsWith("TLS_"))
+                        .sorted()
+                        .collect(Collectors.joining(", "));
+                throw new ConfigException("--cipher-suites: '" + suite + "' is not supported: use some of " + choices);
             }
         }
     }
