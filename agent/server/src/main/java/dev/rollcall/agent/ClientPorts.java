@@ -9,6 +9,7 @@ import dev.rollcall.agent.grpc.ReadinessGate;
 import dev.rollcall.agent.grpc.ServerTls;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.agent.runtime.UnixSocket;
 import dev.rollcall.agent.tls.CertificateNames;
 import dev.rollcall.agent.tls.TlsCredentials;
 import io.vertx.core.Future;

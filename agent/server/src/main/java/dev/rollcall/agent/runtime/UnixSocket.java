@@ -1,4 +1,4 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.runtime;
 
 import dev.rollcall.agent.member.api.StartException;
 import io.vertx.core.Vertx;
@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 
 /** Prepares the file of a unix socket to listen on. Netty creates the file, and deletes it when the port is closed. */
-final class UnixSocket {
+public final class UnixSocket {
     private UnixSocket() {}
 
     /**
@@ -20,7 +20,7 @@ final class UnixSocket {
      *
      * @throws StartException if a process listens on the socket, or the file is not a socket
      */
-    static void prepare(Vertx vertx, Path path) {
+    public static void prepare(Vertx vertx, Path path) {
         String failed = "cannot listen on unix://" + path + ": ";
         if (!vertx.isNativeTransportEnabled()) {
             throw new StartException(
