@@ -54,8 +54,8 @@ example: false
 
 # Pods with the label rollcall.dev/service get an agent. docs/kubernetes.md lists their annotations.
 injection:
-  # auto: if the cluster serves MutatingAdmissionPolicy. true: fail if it does not. The policies need cluster-wide permissions.
-  enabled: auto
+  # true fails unless the cluster serves MutatingAdmissionPolicy; auto does without then. The policies need cluster-wide permissions.
+  enabled: false
   # A label selector for the namespaces; default: all.
   namespaceSelector: {}
   # Whether pods that name no release belong to this one. auto: with a namespaceSelector, or if no other release takes them.

@@ -100,7 +100,7 @@ problems:
 {{/* The API version of the MutatingAdmissionPolicy; empty without injection. */}}
 {{- define "rollcall.injectionApi" -}}
 {{- $values := .Values.injection | default dict }}
-{{- $enabled := dig "enabled" "auto" $values | toString }}
+{{- $enabled := dig "enabled" false $values | toString }}
 {{- $api := "" }}
 {{- range list "admissionregistration.k8s.io/v1beta1" "admissionregistration.k8s.io/v1" }}
   {{- if $.Capabilities.APIVersions.Has (print . "/MutatingAdmissionPolicy") }}{{ $api = . }}{{ end }}

@@ -39,7 +39,7 @@ class InjectionIT {
             certificates: certs
             imagePullSecrets: [pull]
             auth: { enabled: true, services: [team-*, orders, team-a-*] }
-            injection: { environment: { ROLLCALL_APP_TTL: 20s, ROLLCALL_HOST_WHITELIST: a.example, ROLLCALL_NODE_META: "a:\\"'\\\\ #<" } }
+            injection: { enabled: auto, environment: { ROLLCALL_APP_TTL: 20s, ROLLCALL_HOST_WHITELIST: a.example, ROLLCALL_NODE_META: "a:\\"'\\\\ #<" } }
             """);
 
     private static ControlPlane kubernetes;
@@ -49,6 +49,7 @@ class InjectionIT {
     static void start(@TempDir Path directory) throws Exception {
         Program.assume("helm");
         kubernetes = withPolicies(directory);
+        assertContains("injects no agents", kubernetes.install("plain", JsonObject.of()));
         kubernetes.install("registry", VALUES);
         parent = directory.resolve("parent");
         Program.run(0, List.of("cp", "-R", "" + Shipped.ROOT.resolve("deploy/helm/test"), "" + parent));
@@ -173,7 +174,8 @@ class InjectionIT {
     @Test
     void aSecondReleaseGetsOnlyThePodsThatChooseIt() throws Exception {
         kubernetes.createNamespace("b");
-        kubernetes.install("registry", yaml("injection: {image: 'rollcall:0.3.0-native'}"), "--namespace=b");
+        kubernetes.install(
+                "registry", yaml("injection: {enabled: true, image: 'rollcall:0.3.0-native'}"), "--namespace=b");
         kubernetes.install("registry", VALUES);
         JsonObject choosing = pod("given: {release: b/registry}");
         Await.until("the release is active", () -> admit("default", choosing).statusCode() == 201);

@@ -74,7 +74,7 @@ class SidecarIT {
                 yaml(Shipped.snippet(MANUAL, "auth:"))
                         .mergeIn(yaml(
                                 "{voters: 1, certificates: rollcall, dns: {enabled: true}, backups: {enabled: true}}"))
-                        .put("injection", JsonObject.of("native", NativeExecutable.UNDER_TEST)));
+                        .put("injection", JsonObject.of("enabled", true, "native", NativeExecutable.UNDER_TEST)));
 
         JsonObject voter = awaitPod("default", "app.kubernetes.io/name=rollcall", VOTER);
         started(network.start(container(voter, "/containers/0")
