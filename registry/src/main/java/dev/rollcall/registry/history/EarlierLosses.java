@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Only services without endpoints are completed. For the others, agents that have probed the lost instances may know
  * that they are gone, and this agent would send requests to them.
  */
-final class EarlierLosses {
+public final class EarlierLosses {
     /** Leases that are lost together expire within their TTL, which is seldom longer. */
     private static final long WINDOW_MS = 60_000;
 
@@ -36,7 +36,7 @@ final class EarlierLosses {
 
     private long lostBytes;
 
-    EarlierLosses(HistoryReader history, EndpointTable table) {
+    public EarlierLosses(HistoryReader history, EndpointTable table) {
         this.nowMs = history.loop().currentTimeMillis();
         this.store = new TimedStore(history.loop(), history.store());
         this.history = history;
@@ -48,6 +48,15 @@ final class EarlierLosses {
         Future<Void> read = table.snapshot().holdsAll()
                 ? readEvents(null, Long.MAX_VALUE)
                 : inTurn(table.snapshot().withoutEndpoints(), service -> readEvents(service, Long.MAX_VALUE));
+        return restoreAfter(read);
+    }
+
+    /** Completes one service, which the table must hold. */
+    public Future<Void> restoreService(String service) {
+        return restoreAfter(readEvents(service, Long.MAX_VALUE));
+    }
+
+    private Future<Void> restoreAfter(Future<Void> read) {
         return read.compose(ignored -> {
             Map<String, List<HistoryEvent>> services = last.values().stream()
                     .filter(EarlierLosses::isLoss)

@@ -52,7 +52,7 @@ final class Claims {
         if (note != null) {
             admitted = List.of(note.split(",", -1));
         } else if (asking.size() == 1 || admitted.isEmpty()) {
-            admitted = List.of(stored.map(one -> one.meta().getOrDefault(SliceInstances.NAMESPACE, ""))
+            admitted = List.of(stored.map(SliceInstances::namespaceOf)
                     .filter(asking::contains)
                     .findFirst()
                     .orElse(asking.get(0)));

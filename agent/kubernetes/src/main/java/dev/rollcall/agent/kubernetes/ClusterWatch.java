@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.Watch;
 import io.fabric8.kubernetes.client.Watcher;
 import io.fabric8.kubernetes.client.WatcherException;
@@ -20,10 +21,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Follows Services and slices until its thread is interrupted: lists both, watches both, and begins again after any doubt. The client's
@@ -44,11 +47,16 @@ final class ClusterWatch implements Runnable {
     private final Listener listener;
     private final Backoff backoff = new Backoff(200, 5_000, new Random());
     private ClusterContent last;
+    private Set<String> denied = Set.of();
 
     /** Called in order, on any thread. */
     interface Listener {
-        /** Receives a complete list, which replaces everything before it. */
-        void listed(Map<String, Watched> all, String identity);
+        /**
+         * Receives a complete list, which replaces everything before it.
+         *
+         * @param denied namespaces of which nothing is known, because the sync lacks the permission
+         */
+        void listed(Map<String, Watched> all, String identity, Set<String> denied);
 
         void changed(Map<String, Watched> changes);
 
@@ -83,8 +91,24 @@ final class ClusterWatch implements Runnable {
         return options.namespaces().isEmpty()
                 ? List.of(kind.inAnyNamespace())
                 : options.namespaces().stream()
+                        .filter(name -> !denied.contains(name))
                         .<FilterWatchListDeletable<T, L, R>>map(kind::inNamespace)
                         .toList();
+    }
+
+    /** A namespace that is deleted takes its Role along. That must not stop the sync of the others. */
+    private boolean isDenied(String namespace) {
+        try {
+            probe(client.services().inNamespace(namespace));
+            probe(client.discovery().v1().endpointSlices().inNamespace(namespace));
+            return false;
+        } catch (KubernetesClientException refused) {
+            return refused.getCode() == 403;
+        }
+    }
+
+    private static void probe(Listable<?> scope) {
+        scope.list(new ListOptionsBuilder().withLimit(1L).build());
     }
 
     /** Returns the resource version of the list. */
@@ -110,20 +134,23 @@ final class ClusterWatch implements Runnable {
         private final CountDownLatch ended = new CountDownLatch(1);
 
         void follow() throws InterruptedException {
+            Set<String> closed = options.namespaces().stream()
+                    .filter(ClusterWatch.this::isDenied)
+                    .collect(Collectors.toSet());
+            // If all are denied, the list fails with the reason.
+            denied = closed.size() < options.namespaces().size() ? closed : Set.of();
             open();
             long openedNanos = System.nanoTime();
             while (!ended.await(PROBE_MS, TimeUnit.MILLISECONDS) && !needsList(openedNanos)) {
                 // An idle watch does not notice that the server or the permission is gone.
-                scopes(client.services())
-                        .get(0)
-                        .list(new ListOptionsBuilder().withLimit(1L).build());
+                probe(scopes(client.services()).get(0));
                 backoff.reset();
             }
         }
 
         private synchronized boolean needsList(long openedNanos) {
             long now = System.nanoTime();
-            return (content.hasSpaceAgain() && now - openedNanos > MIN_RELIST_NANOS)
+            return ((content.hasSpaceAgain() || !denied.isEmpty()) && now - openedNanos > MIN_RELIST_NANOS)
                     || streams.stream().anyMatch(stream -> now - stream.heardNanos > SILENCE_NANOS);
         }
 
@@ -138,7 +165,7 @@ final class ClusterWatch implements Runnable {
                 watch(scope, list(scope, SLICES_PER_PAGE, slice -> content.apply(slice, false)), content::apply);
             }
             last = content;
-            listener.listed(content.takeChanges(), content.identity());
+            listener.listed(content.takeChanges(), content.identity(), denied);
         }
 
         private <T> void watch(Watchable<T> scope, String version, BiConsumer<T, Boolean> apply) {

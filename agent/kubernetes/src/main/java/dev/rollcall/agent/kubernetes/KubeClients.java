@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates the client of Kubernetes, and explains its errors. */
 final class KubeClients {
+    private static final int MAX_MIB = 16;
+
     private KubeClients() {}
 
     /**
@@ -30,9 +32,7 @@ final class KubeClients {
             throw new IllegalArgumentException(origin + " is not a readable file");
         }
         try {
-            Config config = kubeconfig == null
-                    ? Config.autoConfigure(null)
-                    : Config.fromKubeconfig(kubeconfig.toAbsolutePath().toFile());
+            Config config = kubeconfig == null ? Config.autoConfigure(null) : load(kubeconfig);
             if (config.getCurrentContext() != null
                     || (kubeconfig == null && System.getenv("KUBERNETES_SERVICE_HOST") != null)) {
                 followTokenFile(config);
@@ -47,7 +47,16 @@ final class KubeClients {
                     origin + ", or a file that it names, is not valid: check it with 'kubectl version'", invalid);
         }
         throw new IllegalArgumentException(origin
-                + " names no cluster: run the sync in a pod, or give --kubeconfig a file with a current-context");
+                + " names no cluster: run the sync in a pod, or give --kubeconfig a file whose current-context exists");
+    }
+
+    /** The client cannot read UTF-16, which PowerShell writes, but only with a file does it follow changes and relative paths. */
+    private static Config load(Path file) throws IOException {
+        byte[] content = TextFile.bytes(file, MAX_MIB);
+        boolean wide = content.length > 3 && (content[2] == 0 || content[3] == 0);
+        return wide
+                ? Config.fromKubeconfig(TextFile.decode(file, content))
+                : Config.fromKubeconfig(file.toAbsolutePath().toFile());
     }
 
     /** The client ignores this field of a kubeconfig. */

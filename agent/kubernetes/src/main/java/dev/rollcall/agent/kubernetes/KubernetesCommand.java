@@ -70,7 +70,10 @@ public final class KubernetesCommand implements ExternalCommand {
                         "cluster and user (default: $KUBECONFIG, else ~/.kube/config, else the service account of the pod)")
         private @Nullable Path kubeconfig;
 
-        @Option(names = "--listen", paramLabel = "HOST:PORT", description = "serves /livez, /readyz and /metrics there")
+        @Option(
+                names = "--listen",
+                paramLabel = "[HOST:]PORT",
+                description = "serves /livez, /readyz and /metrics there")
         private @Nullable String listen;
 
         @Override
@@ -81,7 +84,9 @@ public final class KubernetesCommand implements ExternalCommand {
                     "--cluster: use 1 to " + MAX_CLUSTER_LENGTH + " lower-case letters, digits and inner hyphens");
             List<String> scope =
                     namespaces.stream().map(String::strip).distinct().toList();
-            refuseIf(!scope.stream().allMatch(DnsLabel::isLegal), "--namespaces: give names, separated by commas");
+            refuseIf(
+                    !scope.stream().allMatch(DnsLabel::isLegal),
+                    "--namespaces: give names in lower case, separated by commas");
             Duration expiry = Objects.requireNonNullElse(GoDuration.parse(expireAfter), Duration.ZERO);
             refuseIf(
                     expiry.toSeconds() < MIN_EXPIRY_SECONDS,
@@ -91,7 +96,7 @@ public final class KubernetesCommand implements ExternalCommand {
                     ? null
                     : parse(
                             "--listen: ",
-                            () -> Authority.parse(given.startsWith(":") ? "0.0.0.0" + given : given)
+                            () -> Authority.parse(given.replaceFirst("^:?(?=\\d+$)", "0.0.0.0:"))
                                     .requirePort());
             int maxEndpoints = (int) (Runtime.getRuntime().maxMemory() / ENDPOINT_BYTES);
             try {

@@ -2,33 +2,46 @@ package dev.rollcall.agent.kubernetes;
 
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.net.ResolvedHosts;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.history.EarlierLosses;
+import dev.rollcall.registry.history.HistoryReader;
 import dev.rollcall.registry.imports.ReconcileQueue;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.OnDemand;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.registry.table.Targets;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.vertx.core.Future;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Gives the Services that name a target their slices. Each replica follows the targets; the elected one writes. Confined to its loop. */
 final class Outbound {
+    private static final Logger LOG = LoggerFactory.getLogger(Outbound.class);
     private static final long REFRESH_MS = 10_000;
 
     private final EventLoopExecutor loop;
     private final KubernetesClient client;
     private final EndpointTable table;
+    private final HistoryReader history;
     private final SyncOptions options;
     private final BooleanSupplier mayWrite;
     private final Problems problems;
@@ -39,13 +52,16 @@ final class Outbound {
     Outbound(
             EventLoopExecutor loop,
             KubernetesClient client,
-            EndpointTable table,
+            KeyValue store,
             SyncOptions options,
             BooleanSupplier mayWrite,
             Problems problems) {
         this.loop = loop;
         this.client = client;
-        this.table = table;
+        this.history = new HistoryReader(loop, store);
+        this.table = EndpointTable.withProtection(loop.vertx(), store, HostResolver.ofSuspects(loop.vertx())::resolve)
+                .onDemand(new OnDemand(() -> true, true, Set.of(), null));
+        table.start();
         this.options = options;
         this.mayWrite = mayWrite;
         this.problems = problems;
@@ -100,18 +116,18 @@ final class Outbound {
         if (found.whole().isLeftOut()) {
             return Future.failedFuture("the sync has no room for the instances of the target: give it more memory");
         }
+        if (!followed.restored && found.whole().view().endpoints().isEmpty() && !followed.slices.isEmpty()) {
+            return restoreLosses(followed);
+        }
+        followed.restored = true;
         ServiceView all = found.view();
         ServiceView view = all.with(all.instances().stream()
                 .filter(one -> !one.details().imported() || !one.agent().id().equals(options.cluster()))
                 .toList());
         followed.hosts.follow(view.instances().stream().map(Instance::address).toList());
-        // After a restart, the slices have addresses of names that are still being resolved.
-        followed.resolved |= !followed.hosts.isPending();
-        if (!followed.resolved) {
-            return Future.succeededFuture();
-        }
+
         SlicePlan plan =
-                new SlicePlan(followed.service, view, !found.target().port().isEmpty(), followed.hosts::addressOf);
+                new SlicePlan(followed.service, view, !found.target().port().isEmpty(), followed.addresses());
         if (!followed.hosts.isPending()) {
             problems.set(
                     followed.service.key(),
@@ -122,6 +138,20 @@ final class Outbound {
                             : plan.problem());
         }
         return write(followed, plan.slices(options.manager()));
+    }
+
+    /** As an agent does at its start, so that a restart during a mass loss does not empty the slices. */
+    private Future<?> restoreLosses(Followed followed) {
+        List<Future<Void>> reads = followed.service.asked().target().stream()
+                .map(one -> new EarlierLosses(history, table).restoreService(one.service()))
+                .toList();
+        return loop.timed(Future.all(reads)).onComplete(read -> {
+            followed.restored =
+                    read.succeeded() || (read.cause() instanceof KeyValueException refused && refused.isDenied());
+            if (followed.restored) {
+                queue.add(followed.service.key());
+            }
+        });
     }
 
     /** Creates first and deletes last, so that an endpoint that moves is always in some slice. */
@@ -174,12 +204,27 @@ final class Outbound {
         @Nullable
         Subscription subscription;
 
-        boolean resolved;
+        /** Whether the table has looked for instances that were lost before the sync followed the target. */
+        boolean restored;
 
         Followed(KubeService service) {
             this.service = service;
-            // The plan reports a name without an address.
-            this.hosts = new ResolvedHosts(warning -> {}, resolver::resolveName, () -> queue.add(service.key()));
+            this.hosts = new ResolvedHosts(
+                    warning -> LOG.warn("Service {}: {}", service.key(), warning),
+                    resolver::resolveName,
+                    () -> queue.add(service.key()));
+        }
+
+        /** After a restart, a name keeps the address of its slice until a lookup succeeds. */
+        Function<String, @Nullable InetAddress> addresses() {
+            Map<String, String> earlier = new HashMap<>();
+            slices.forEach(slice -> slice.members().forEach(one -> earlier.put(one.hostname(), one.address())));
+            return name -> {
+                String known = earlier.get(Labels.of(name));
+                return hosts.addressOf(name) == null && known != null
+                        ? ResolvedHosts.literal(known)
+                        : hosts.addressOf(name);
+            };
         }
 
         void update(KubeService next, List<Slice> own) {
@@ -187,7 +232,7 @@ final class Outbound {
                     && !next.asked().target().equals(service.asked().target())) {
                 subscription.close();
                 subscription = null;
-                resolved = false;
+                restored = false;
             }
             service = next;
             slices = own;

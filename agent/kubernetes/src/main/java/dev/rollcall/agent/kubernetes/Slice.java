@@ -55,8 +55,8 @@ record Slice(
         }
     }
 
-    /** An endpoint of a slice. */
-    record Member(String address, Status status, String zone, String pod, String node) {
+    /** @param hostname in a slice of the sync, the label of the host name that has this address */
+    record Member(String address, Status status, String zone, String pod, String node, String hostname) {
         /** A terminating pod can be ready, if its Service publishes all addresses. An unknown readiness counts as ready. */
         static Member of(Endpoint endpoint) {
             EndpointConditions conditions =
@@ -72,7 +72,8 @@ record Slice(
                     status,
                     text(endpoint.getZone()),
                     pod,
-                    text(endpoint.getNodeName()));
+                    text(endpoint.getNodeName()),
+                    text(endpoint.getHostname()));
         }
 
         /** A drained instance is not serving, because kube-proxy would use it as a last resort. */
@@ -82,6 +83,7 @@ record Slice(
                     .withAddresses(address)
                     .withNewConditions(ready, ready, status == Status.DRAINING)
                     .withZone(zone.isEmpty() ? null : zone)
+                    .withHostname(hostname.isEmpty() ? null : hostname)
                     .build();
         }
     }

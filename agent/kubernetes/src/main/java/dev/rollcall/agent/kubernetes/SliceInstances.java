@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * @param problem why some of its endpoints or ports are left out; empty if none is
  */
 record SliceInstances(Slice slice, List<Instance> instances, String problem) {
-    static final String NAMESPACE = "kubernetes-namespace";
+    private static final String NAMESPACE = "kubernetes-namespace";
 
     /** With it, a split tells pods from machines. */
     private static final String TAG = "kubernetes";
@@ -68,6 +68,10 @@ record SliceInstances(Slice slice, List<Instance> instances, String problem) {
             }
         }
         return new SliceInstances(slice, instances, problem);
+    }
+
+    static String namespaceOf(Instance instance) {
+        return instance.meta().getOrDefault(NAMESPACE, "");
     }
 
     private static SliceInstances none(Slice slice, String problem) {

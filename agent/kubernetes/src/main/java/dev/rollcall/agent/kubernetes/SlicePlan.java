@@ -24,7 +24,7 @@ final class SlicePlan {
 
     private final KubeService service;
     private final Map<Shape, Map<String, Slice.Member>> groups = new HashMap<>();
-    private String problem = "";
+    private final List<String> problems = new ArrayList<>();
 
     /** What all endpoints of a slice have in common. */
     private record Shape(String family, List<Slice.Port> ports) {
@@ -46,17 +46,22 @@ final class SlicePlan {
         this.service = service;
         Set<String> ready = view.endpoints().stream().map(Instance::id).collect(Collectors.toSet());
         for (Instance one : view.instances()) {
-            InetAddress address = ResolvedHosts.isName(one.address())
-                    ? hosts.apply(one.address())
-                    : ResolvedHosts.literal(one.address());
-            if (address == null || !isRoutable(address)) {
-                problem =
-                        one.id() + " is left out: register it at an address that pods can reach, not " + one.address();
+            boolean named = ResolvedHosts.isName(one.address());
+            InetAddress address = named ? hosts.apply(one.address()) : ResolvedHosts.literal(one.address());
+            if (address == null) {
+                problems.add(one.id() + " is left out: the sync cannot resolve " + one.address());
+            } else if (!isRoutable(address)) {
+                problems.add(
+                        one.id() + " is left out: register it at an address that pods can reach, not " + one.address());
             } else {
                 Status status = ready.contains(one.id())
                         ? Status.PASSING
                         : one.status() == Status.DRAINING ? Status.DRAINING : Status.CRITICAL;
-                add(one, new Slice.Member(NetUtil.toAddressString(address), status, one.zone(), "", ""), portChosen);
+                String hostname = named ? Labels.of(one.address()) : "";
+                add(
+                        one,
+                        new Slice.Member(NetUtil.toAddressString(address), status, one.zone(), "", "", hostname),
+                        portChosen);
             }
         }
     }
@@ -78,8 +83,8 @@ final class SlicePlan {
                 number = instance.port() == 0 ? port.number() : instance.port();
             }
             if (number == 0) {
-                problem = instance.id() + " has no port named '" + port.name()
-                        + "': register it, or remove it from the Service";
+                problems.add(instance.id() + " has no port named '" + port.name()
+                        + "': register it, or remove it from the Service");
             } else {
                 ports.add(port.at(number));
             }
@@ -91,7 +96,9 @@ final class SlicePlan {
 
     /** Returns why an instance or a port is left out; empty if none is. */
     String problem() {
-        return problem;
+        return problems.isEmpty()
+                ? ""
+                : problems.get(0) + (problems.size() == 1 ? "" : " (1 of " + problems.size() + " problems)");
     }
 
     /** A hash chooses the slice of an endpoint, so that a change rewrites one slice, and all replicas agree. */

@@ -1,27 +1,26 @@
 package dev.rollcall.agent.kubernetes;
 
-import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.registry.imports.Importer;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.OnDemand;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Passes what Kubernetes has to both directions. Created on its loop, and confined to it except as the listener of the watch. */
 final class Sync implements ClusterWatch.Listener, Importer.Source {
     private static final long REPORT_MS = 1_000;
+    private static final String UNREADABLE = "may be outdated, because the sync may not read its namespace";
 
     private final EventLoopExecutor loop;
     private final Map<String, Watched> services = new HashMap<>();
@@ -42,7 +41,7 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
         this.status = new SyncStatus(importer, problems, client.getMasterUrl().getHost());
         this.outbound = options.direction() == SyncOptions.Direction.in
                 ? null
-                : new Outbound(loop, client, startTable(loop.vertx(), store), options, this::mayWrite, problems);
+                : new Outbound(loop, client, store, options, this::mayWrite, problems);
         importer.start();
         loop.vertx().setPeriodic(REPORT_MS, id -> {
             status.logChanges();
@@ -50,13 +49,6 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
                 problems.report();
             }
         });
-    }
-
-    private static EndpointTable startTable(Vertx vertx, KeyValue store) {
-        EndpointTable table = EndpointTable.withProtection(vertx, store, HostResolver.ofSuspects(vertx)::resolve)
-                .onDemand(new OnDemand(() -> true, true, Set.of(), null));
-        table.start();
-        return table;
     }
 
     SyncStatus status() {
@@ -72,7 +64,7 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
     }
 
     @Override
-    public void listed(Map<String, Watched> all, String ofCluster) {
+    public void listed(Map<String, Watched> all, String ofCluster, Set<String> denied) {
         loop.run(() -> {
             Map<String, Watched> changes = new HashMap<>(all);
             services.forEach((key, old) -> changes.putIfAbsent(
@@ -83,6 +75,7 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
                             Map.of())));
             changes.forEach(this::apply);
             identity = ofCluster;
+            status.setDenied(denied);
             status.setKubernetesProblem("");
             importer.listed();
         });
@@ -140,9 +133,22 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
 
     @Override
     public Collection<Instance> instancesOf(String service, Stream<Instance> stored) {
+        List<Instance> known = stored.toList();
+        List<Instance> wanted = known.stream()
+                .filter(one -> status.isDenied(SliceInstances.namespaceOf(one)))
+                .map(one -> one.withDetails(one.details().withReason(UNREADABLE)))
+                .collect(Collectors.toCollection(ArrayList::new));
+        String holder = wanted.isEmpty() ? null : SliceInstances.namespaceOf(wanted.get(0));
         Claims asking = claims.get(service);
-        importer.notes().compute(service, (same, note) -> asking == null ? null : asking.decide(note, stored));
-        return asking == null ? List.of() : asking.instances();
+        importer.notes()
+                .compute(
+                        service,
+                        (same, note) ->
+                                asking == null ? null : asking.decide(note == null ? holder : note, known.stream()));
+        if (asking != null) {
+            wanted.addAll(asking.instances());
+        }
+        return wanted;
     }
 
     @Override

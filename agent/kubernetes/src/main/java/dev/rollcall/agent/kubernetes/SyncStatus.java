@@ -5,6 +5,7 @@ import dev.rollcall.net.text.PlainText;
 import dev.rollcall.registry.imports.Importer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -18,6 +19,7 @@ final class SyncStatus {
     private final Metrics metrics = new Metrics();
     private String kubernetesProblem = Importer.NO_LIST;
     private String logged = "";
+    private Set<String> denied = Set.of();
 
     SyncStatus(Importer importer, Problems problems, String server) {
         this.importer = importer;
@@ -31,13 +33,26 @@ final class SyncStatus {
                 "rollcall_sync_instances", "Instances of this Kubernetes cluster in the store.", importer::instances);
         metrics.gauge(
                 "rollcall_sync_problems",
-                "Services that are not synced as they ask; 0 unless this replica is elected.",
-                () -> importer.isActive() ? (double) problems.count() : 0);
+                "Services and namespaces that are not synced as they ask; 0 unless this replica is elected.",
+                () -> importer.isActive() ? (double) problems.count() + denied.size() : 0);
     }
 
     /** @param problem empty if there is none */
     void setKubernetesProblem(String problem) {
         kubernetesProblem = problem;
+    }
+
+    void setDenied(Set<String> namespaces) {
+        if (!namespaces.isEmpty() && !namespaces.equals(denied)) {
+            LOG.warn(
+                    "cannot read the namespaces {}: give the sync its Role there, or remove them from --namespaces",
+                    namespaces);
+        }
+        denied = namespaces;
+    }
+
+    boolean isDenied(String namespace) {
+        return denied.contains(namespace);
     }
 
     boolean hasKubernetes() {

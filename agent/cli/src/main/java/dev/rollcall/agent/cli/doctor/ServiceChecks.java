@@ -27,6 +27,12 @@ final class ServiceChecks {
 
     static CheckOutcome services(ClusterReport report) {
         List<Finding> findings = new ArrayList<>();
+        if (report.agents().values().stream()
+                .anyMatch(agent -> agent.metrics().value("rollcall_imports_abandoned") > 0)) {
+            findings.add(new Finding(
+                    "the sync of a Kubernetes cluster is gone, so its instances and EndpointSlices may be outdated",
+                    "start it; 'rollcall instances' shows when its instances leave"));
+        }
         for (JsonReader service : report.services()) {
             String name = RegisteredNames.ofSummary(service);
             if (service.has("rulesProblem")) {

@@ -513,6 +513,12 @@ class DiagnosisTest {
     }
 
     @Test
+    void syncThatIsGone() {
+        metricsOf(2).put("rollcall_imports_abandoned", "1");
+        assertContains("the sync of a Kubernetes cluster is gone", onlyProblem("services"));
+    }
+
+    @Test
     void slowDisk() {
         metricsOf(2).put("rollcall_wal_fsync_recent_seconds", "0.12");
         assertContains("the disk of n2 takes 120 ms for an fsync", onlyProblem("disks"));

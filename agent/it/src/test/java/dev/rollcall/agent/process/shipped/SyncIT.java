@@ -23,6 +23,9 @@ import dev.rollcall.agent.process.shipped.SyncedCluster.Replica;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 
 /** Runs {@code rollcall kubernetes sync} between a real API server and a voter. The test stands in for the kubelet. */
-@LongTest(seconds = 130, always = true)
+@LongTest(seconds = 150, always = true)
 class SyncIT {
     private static final String PODS = "/api/v1/namespaces/default/pods";
 
@@ -288,6 +291,63 @@ class SyncIT {
             awaitInstances("left");
             cluster.await(true, () -> callers.ok(port, "history", "left").contains("deregistered"));
             assertTrue(callers.ok(port, "history", "left").contains("the sync of kubernetes is gone since"));
+        }
+    }
+
+    @Test
+    void restartKeepsSuspectsUnresolvedNamesAndUnreadableNamespaces() throws Exception {
+        startVoter();
+        api.createNamespace("closed");
+        api.create(SLICES.replace("default", "closed"), slice("hidden", 0, "10.1.5.1"));
+        api.create(SERVICES.replace("default", "closed"), service("hidden", "register", "true"));
+        api.create(SERVICES, service("lost", "target", "lost"));
+        api.create(SERVICES, service("named", "target", "named"));
+        callers.ok(port, "register", "named", "--address=db.test", "--port=1");
+        Path hosts = Files.writeString(directory.resolve("hosts"), "10.2.5.1 db.test\n");
+        String resolver = "ROLLCALL_JAVA_OPTS=-Djdk.net.hosts.file=" + hosts;
+        Replica first = startSync(resolver);
+        try (ServerSocket machine = new ServerSocket(0, 1_000, InetAddress.getByName(Callers.REMOTE))) {
+            String address = Callers.REMOTE + ":" + machine.getLocalPort();
+            callers.etcd(Who.LOCAL, port, "lease/grant", "{'ID':7,'TTL':600}");
+            for (String id : List.of("a", "b", "c")) {
+                JsonObject record = json("{'service':'lost','status':'passing','agent':{'id':'m'}}")
+                        .put("id", id)
+                        .put("address", Callers.REMOTE)
+                        .put("port", machine.getLocalPort());
+                callers.etcd(
+                        Who.LOCAL,
+                        port,
+                        "kv/put",
+                        "{'lease':7,'key':<rollcall/instances/lost/" + id + ">,'value':<" + record + ">}");
+            }
+            awaitReady("lost", address);
+            awaitReady("named", "10.2.5.1:1");
+            awaitInstances("hidden", "10.1.5.1:8080 passing");
+            cluster.await(true, () -> callers.ok(port, "history", "lost").contains("registered"));
+            first.stop();
+            callers.etcd(Who.LOCAL, port, "lease/revoke", "{'ID':7}");
+            cluster.await(
+                    3L,
+                    () -> callers.ok(port, "history", "lost")
+                            .lines()
+                            .filter(line -> line.contains("expired"))
+                            .count());
+            Files.writeString(hosts, "");
+            // A new port name shows when the slices were planned again.
+            for (String name : List.of("lost", "named")) {
+                api.patch(SERVICES + "/" + name, json("{'spec':{'ports':[{'name':'next','port':80}]}}"));
+            }
+            api.install("narrow", json("{'sync':{'enabled':true,'namespaces':['default']}}"));
+            Path config = api.kubeconfig(api.token("default", "narrow-sync"));
+            Files.writeString(config, Files.readString(config), StandardCharsets.UTF_16);
+            startSync(resolver, "--namespaces=closed,default", "--kubeconfig=" + config)
+                    .awaitReady();
+            for (String name : List.of("lost", "named")) {
+                cluster.await("next", () -> PodContainer.at(slicesOf(name).get(0), "/ports/0/name"));
+            }
+            awaitReady("lost", address);
+            awaitReady("named", "10.2.5.1:1");
+            cluster.await(true, () -> callers.ok(port, "instances", "hidden").contains("may not read its namespace"));
         }
     }
 
