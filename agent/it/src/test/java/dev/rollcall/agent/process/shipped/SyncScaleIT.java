@@ -128,6 +128,8 @@ class SyncScaleIT {
                 var arrivals = streams.stream()
                         .map(stream -> readers.submit(() -> arrival(stream, zone)))
                         .toList();
+                // An agent sends at most one update of a service in 50 ms, so faster changes would measure only that.
+                Thread.sleep(60);
                 long sent = System.nanoTime();
                 cluster.api.patch(
                         SLICES + "/probe-0",
