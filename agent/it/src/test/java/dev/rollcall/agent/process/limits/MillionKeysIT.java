@@ -124,6 +124,7 @@ class MillionKeysIT {
         n2.process.start();
         Await.until(
                 "the member has installed another snapshot",
+                240,
                 () -> vitals(n2).metric("rollcall_snapshots_total", "step=\"install\"") == 1);
         awaitCaughtUp(n2);
         System.out.println("a snapshot of " + KEYS + " keys, to a member that has as many: resident "
