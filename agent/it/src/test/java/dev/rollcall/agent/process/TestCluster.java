@@ -58,6 +58,7 @@ public final class TestCluster implements AutoCloseable {
                 directory,
                 List.of(
                         "--role=client",
+                        "--data-dir=" + directory.resolve("client.rollcall"),
                         "--join=" + join,
                         "--listen-client-urls=http://127.0.0.1:" + clientPorts.get(VOTERS))));
     }
