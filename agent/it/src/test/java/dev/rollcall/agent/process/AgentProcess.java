@@ -68,6 +68,12 @@ public final class AgentProcess implements AutoCloseable {
         return clientPort;
     }
 
+    /** Removes a flag that was given with an equals sign. */
+    public AgentProcess without(String flag) {
+        arguments.removeIf(word -> word.startsWith(flag + "="));
+        return this;
+    }
+
     /** Adds JVM options, which override the default ones. */
     public AgentProcess withJvm(String... options) {
         jvm.addAll(List.of(options));

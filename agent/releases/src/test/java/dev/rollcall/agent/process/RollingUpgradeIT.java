@@ -53,7 +53,8 @@ class RollingUpgradeIT {
         try (TestCluster cluster = new TestCluster(directory);
                 ServiceTraffic traffic = new ServiceTraffic(cluster)) {
             IntStream.range(0, cluster.size()).forEach(i -> cluster.agent(i).setJar(release.jar()));
-            cluster.agent(TestCluster.VOTERS).withArguments("--name=sidecar");
+            // The first release refuses a data directory for a client agent.
+            cluster.agent(TestCluster.VOTERS).without("--data-dir").withArguments("--name=sidecar");
             cluster.start();
             awaitSameInstances(cluster);
             traffic.start(release, directory);

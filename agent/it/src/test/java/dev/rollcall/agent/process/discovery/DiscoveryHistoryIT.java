@@ -133,7 +133,7 @@ class DiscoveryHistoryIT {
             hosts.add(
                     new ServiceHost(cluster.agent(i), URI.create(cluster.url(i)).getPort()));
         }
-        cluster.agent(3).withArguments("--name=client", "--data-dir=" + directory.resolve("client"));
+        cluster.agent(3).withArguments("--name=client");
         int port = TestCluster.ports(1).get(0);
         List<String> flags = List.of(
                 "--name=client2",

@@ -203,13 +203,18 @@ class InjectionIT {
 
     @Test
     void prefersTheStableApi() throws Exception {
+        String on = "--set=injection.enabled=true";
         String stable = "apiVersion: admissionregistration.k8s.io/v1\nkind: MutatingAdmissionPolicy\n";
         String api = "--api-versions=admissionregistration.k8s.io/%s/MutatingAdmissionPolicy";
-        assertContains(stable, kubernetes.helm("template", "" + ControlPlane.CHART, "--kube-version=1.36.0"));
+        assertContains(stable, kubernetes.helm("template", "" + ControlPlane.CHART, on, "--kube-version=1.36.0"));
         assertContains(
                 stable,
                 kubernetes.helm(
-                        "template", "" + ControlPlane.CHART, api.replace("%s", "v1"), api.replace("%s", "v1beta1")));
+                        "template",
+                        "" + ControlPlane.CHART,
+                        on,
+                        api.replace("%s", "v1"),
+                        api.replace("%s", "v1beta1")));
     }
 
     private static JsonObject pod(String description) {
