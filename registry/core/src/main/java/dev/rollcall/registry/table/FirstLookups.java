@@ -68,8 +68,7 @@ final class FirstLookups {
 
     /** Whether the store is known to have no instance of a service. */
     boolean isAbsent(String service) {
-        boolean absent =
-                watch != null && watch.lacks(service) && !held.currency().isOutdated(loop.nanoTime());
+        boolean absent = watch != null && watch.lacks(service) && !held.isOutdated(loop.nanoTime());
         watchUsedMs = absent ? loop.monotonicMs() : watchUsedMs;
         return absent;
     }

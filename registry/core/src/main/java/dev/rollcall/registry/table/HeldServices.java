@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The single services of a table, each with a {@link TableFeed}. It drops those that are not used, and probes the store once
- * for all. The table is as current as its oldest service. Confined to its loop, except for {@link #currency()}.
+ * for all. The table is as current as its oldest service. Confined to its loop, except as a {@link Currency}.
  */
-final class HeldServices {
+final class HeldServices implements Currency {
     /** Limit of the services; pinned ones and those with subscribers are held beyond it. */
     static final int MAX_SERVICES = 1_000;
 
@@ -82,7 +82,7 @@ final class HeldServices {
         this.isNeeded = isNeeded;
         this.namesChanged = namesChanged;
         this.generation = model.snapshot().version().generation();
-        this.currency = earlier;
+        this.currency = new Fixed(earlier.isConfirmed(), earlier.currentNanos(), earlier.failure());
     }
 
     /** Follows these services until they are unused, also if the store has no quorum. */
@@ -109,7 +109,7 @@ final class HeldServices {
             services.put(name, held);
             held.feed.start(lasting);
         }
-        Throwable failure = held.feed.currency().failure();
+        Throwable failure = held.feed.failure();
         return failure == null || model.snapshot().holds(name)
                 ? held.loaded.future()
                 : Future.failedFuture(new Lookup.NotLoadedException("the service " + name, failure));
@@ -153,8 +153,19 @@ final class HeldServices {
         all.forEach(held -> held.close("the table is closed"));
     }
 
-    Currency currency() {
-        return currency;
+    @Override
+    public boolean isConfirmed() {
+        return currency.isConfirmed();
+    }
+
+    @Override
+    public long currentNanos() {
+        return currency.currentNanos();
+    }
+
+    @Override
+    public @Nullable Throwable failure() {
+        return currency.failure();
     }
 
     private void tick() {
@@ -162,7 +173,7 @@ final class HeldServices {
         long nowMs = loop.monotonicMs();
         uses.advance(nowMs);
         // A service that is dropped during an outage could not be loaded again.
-        boolean outdated = currency.isOutdated(loop.nanoTime());
+        boolean outdated = isOutdated(loop.nanoTime());
         wasOutdated |= outdated;
         for (Held held : List.copyOf(services.values())) {
             if (outdated || !held.isDroppable()) {
@@ -173,7 +184,7 @@ final class HeldServices {
         }
         long sinceAuditMs = (loop.nanoTime() - auditNanos) / 1_000_000;
         if (outdated
-                || currency.ageMs(loop.nanoTime()) > CONFIRMED_MS
+                || ageMs(loop.nanoTime()) > CONFIRMED_MS
                 || sinceAuditMs >= 2 * table.store().spreadMs()) {
             audit(outdated);
         }
@@ -255,17 +266,16 @@ final class HeldServices {
         long oldestNanos = loop.nanoTime();
         Throwable failure = null;
         for (Held held : services.values()) {
-            Currency own = held.feed.currency();
             if (!held.name.equals(NONE) && !model.snapshot().holds(held.name)) {
-                loaded &= !held.lasting || own.failure() != null;
+                loaded &= !held.lasting || held.feed.failure() != null;
             } else {
-                confirmed &= own.isConfirmed();
-                oldestNanos += Math.min(0, own.currentNanos() - oldestNanos);
-                failure = failure == null ? own.failure() : failure;
+                confirmed &= held.feed.isConfirmed();
+                oldestNanos += Math.min(0, held.feed.currentNanos() - oldestNanos);
+                failure = failure == null ? held.feed.failure() : failure;
             }
         }
-        currency = new Currency(confirmed, oldestNanos, failure);
-        boolean outdated = currency.isOutdated(loop.nanoTime());
+        currency = new Fixed(confirmed, oldestNanos, failure);
+        boolean outdated = isOutdated(loop.nanoTime());
         boolean back = wasOutdated && !outdated;
         wasOutdated = outdated;
         if (loaded && (back || !announced)) {
@@ -287,7 +297,7 @@ final class HeldServices {
             this.name = name;
             this.lasting = lasting;
             boolean known = name.equals(NONE) || model.snapshot().holds(name);
-            Currency earlier = known ? currency : new Currency(false, loop.nanoTime(), null);
+            Currency earlier = known ? currency : new Fixed(false, loop.nanoTime(), null);
             this.feed = new TableFeed(table, name, earlier, this);
             feed.mirror.retryingIn(retries);
         }
@@ -350,7 +360,7 @@ final class HeldServices {
         public void confirmed() {
             if (audited == this) {
                 audited = null;
-                HeldServices.this.extend(feed.currency().currentNanos());
+                HeldServices.this.extend(feed.currentNanos());
             }
             refreshSoon();
         }

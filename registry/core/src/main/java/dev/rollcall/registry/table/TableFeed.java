@@ -9,7 +9,6 @@ import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Scan;
-import io.vertx.core.Future;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Feeds the endpoint table from a {@link KeyMirror} of all instances, or of one service. Without a quorum at startup, it loads the list of one
  * member, and newer ones, until the mirror's first list replaces it. Confined to its loop.
  */
-final class TableFeed {
+final class TableFeed implements Currency {
     private static final Logger LOG = LoggerFactory.getLogger(TableFeed.class);
     private static final long STALE_LIST_TIMEOUT_MS = 10_000;
     /** A healthy cluster returns a list within this time. */
@@ -97,9 +96,19 @@ final class TableFeed {
                 : KeyMirror.ofPart(loop, source, new Changes(), Load::new);
     }
 
-    /** Thread-safe. */
-    Currency currency() {
-        return new Currency(confirmed || continued, confirmed ? mirror.currentNanos() : staleAtNanos, mirror.failure());
+    @Override
+    public boolean isConfirmed() {
+        return confirmed || continued;
+    }
+
+    @Override
+    public long currentNanos() {
+        return confirmed ? mirror.currentNanos() : staleAtNanos;
+    }
+
+    @Override
+    public @Nullable Throwable failure() {
+        return mirror.failure();
     }
 
     /** Returns the revision of the last list or change; 0 before the first list. */
@@ -154,23 +163,27 @@ final class TableFeed {
         }
         TableModel.Load load = model.load(service, true);
         staleLoad = load;
-        Future<Scan> scan = store.scan(prefix, true, page -> loop.run(() -> add(load, page.stream())));
-        loop.withTimeout(STALE_LIST_TIMEOUT_MS, scan).onComplete(result -> {
-            if (closed || confirmed) {
-                load.cancel();
-                return;
-            }
-            staleLoad = null;
-            if (result.succeeded() && !load.isCancelled()) {
-                applyStale(load, result.result(), askedNanos);
-            } else {
-                LOG.debug("endpoint table: cannot list instances without a quorum: {}", String.valueOf(result.cause()));
-            }
-            if (service != null || result.failed()) {
-                load.cancel();
-            }
-            loop.after(result.succeeded() ? STALE_LIST_INTERVAL_MS : STALE_LIST_DELAY_MS, this::listStale);
-        });
+        loop.withTimeout(
+                        STALE_LIST_TIMEOUT_MS,
+                        store.scan(prefix, true, page -> loop.run(() -> add(load, page.stream()))))
+                .onComplete(result -> {
+                    if (closed || confirmed) {
+                        load.cancel();
+                        return;
+                    }
+                    staleLoad = null;
+                    if (result.succeeded() && !load.isCancelled()) {
+                        applyStale(load, result.result(), askedNanos);
+                    } else {
+                        LOG.debug(
+                                "endpoint table: cannot list instances without a quorum: {}",
+                                String.valueOf(result.cause()));
+                    }
+                    if (service != null || result.failed()) {
+                        load.cancel();
+                    }
+                    loop.after(result.succeeded() ? STALE_LIST_INTERVAL_MS : STALE_LIST_DELAY_MS, this::listStale);
+                });
     }
 
     /** Applies a list of one member, unless it is older than the list of the previous member. */
@@ -207,7 +220,7 @@ final class TableFeed {
         public void complete(long listed) {
             revision = listed;
             running = null;
-            listedChanges = model.replace(load, listed, currency().isConfirmed());
+            listedChanges = model.replace(load, listed, isConfirmed());
         }
     }
 
@@ -216,7 +229,7 @@ final class TableFeed {
         public void changed(long through, List<Change> changes) {
             if (through > revision) {
                 revision = through;
-                sentOutdated |= currency().isOutdated(loop.nanoTime());
+                sentOutdated |= isOutdated(loop.nanoTime());
                 sink.changed(through, changes);
             }
         }
@@ -227,7 +240,7 @@ final class TableFeed {
             listedChanges = null;
             boolean first = !confirmed;
             confirmed = true;
-            boolean outdated = currency().isOutdated(loop.nanoTime());
+            boolean outdated = isOutdated(loop.nanoTime());
             boolean notifyAll = first || (sentOutdated && !outdated);
             sentOutdated = outdated;
             if (changed != null || notifyAll) {

@@ -12,7 +12,6 @@ import io.vertx.core.Promise;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,7 +53,7 @@ final class TableScope {
     private final Set<String> loading = new HashSet<>();
 
     private final Backoff countRetries;
-    private volatile Supplier<Currency> currency;
+    private volatile Currency currency;
     private @Nullable TableFeed all;
     private @Nullable Part part;
     /** Completes when the list of all services has arrived or is given up. */
@@ -85,8 +84,7 @@ final class TableScope {
         this.options = options;
         this.saved = new SavedNames(loop, options == null ? null : options.savedNames());
         this.countRetries = new Backoff(50, 3_000, loop.random());
-        Currency initial = new Currency(false, loop.nanoTime(), null);
-        this.currency = () -> initial;
+        this.currency = new Currency.Fixed(false, loop.nanoTime(), null);
         this.nextCountMs = loop.monotonicMs();
         this.nextListMs = loop.monotonicMs() - 2 * MAX_LIST_INTERVAL_MS;
         uses.advance(loop.monotonicMs());
@@ -94,7 +92,7 @@ final class TableScope {
 
     /** Thread-safe. */
     Currency currency() {
-        return currency.get();
+        return currency;
     }
 
     /** Whether the store had instances when they were last counted. Thread-safe. */
@@ -133,8 +131,7 @@ final class TableScope {
                 return;
             }
             if (counted.failed() && !(counted.cause() instanceof KeyValueException e && e.isUnimplemented())) {
-                Currency failed = new Currency(false, currency().currentNanos(), counted.cause());
-                currency = () -> failed;
+                currency = new Currency.Fixed(false, currency.currentNanos(), counted.cause());
                 loop.after(countRetries.nextDelayMs(), this::countFirst);
             } else if (mayFit() || !isOnDemand()) {
                 followAll();
@@ -152,8 +149,9 @@ final class TableScope {
         return loop.withTimeout(CALL_TIMEOUT_MS, table.store().sample(instances, 0))
                 .map(sample -> {
                     keys = sample.keys();
-                    nextCountMs = loop.monotonicMs() + Math.max(MIN_COUNT_INTERVAL_MS, keys * COUNT_MS_PER_KEY);
-                    return keys;
+                    nextCountMs =
+                            loop.monotonicMs() + Math.max(MIN_COUNT_INTERVAL_MS, sample.keys() * COUNT_MS_PER_KEY);
+                    return sample.keys();
                 });
     }
 
@@ -193,14 +191,14 @@ final class TableScope {
 
     /** The held services are not followed while all are listed. */
     private boolean isCalm(Part current) {
-        return current.lookups().isIdle() && !currency().isOutdated(loop.nanoTime());
+        return current.lookups().isIdle() && !currency.isOutdated(loop.nanoTime());
     }
 
     private void followAll() {
         boolean again = part != null;
         closeFeeds();
         listed = Promise.promise();
-        TableFeed feed = new TableFeed(table, null, currency(), new TableFeed.Sink() {
+        TableFeed feed = new TableFeed(table, null, currency, new TableFeed.Sink() {
             @Override
             public void replaced(Set<String> changed, boolean notifyAll) {
                 if (listed.tryComplete()) {
@@ -232,7 +230,7 @@ final class TableScope {
             }
         });
         all = feed;
-        currency = feed::currency;
+        currency = feed;
         feed.start(true);
     }
 
@@ -264,12 +262,12 @@ final class TableScope {
         names.removeIf(name -> !DnsLabel.isLegal(name));
         closeFeeds();
         model.keepOnly(names);
-        HeldServices held = new HeldServices(table, currency(), uses, this::isNeeded, this::saveNames);
+        HeldServices held = new HeldServices(table, currency, uses, this::isNeeded, this::saveNames);
         part = new Part(held, new FirstLookups(table, held, this::registryChanged));
-        currency = held::currency;
+        currency = held;
         held.start(names);
         listed.tryComplete();
-        if (currency().isConfirmed()) {
+        if (currency.isConfirmed()) {
             topics.changedAny();
         }
     }
@@ -301,7 +299,7 @@ final class TableScope {
 
     /** Completes when the snapshot tells the instances of a service. Fails with {@link Lookup.NotLoadedException}. */
     Future<Void> load(String service) {
-        long timeoutMs = currency().isOutdated(loop.nanoTime()) ? FIRST_LOOKUP_IN_OUTAGE_MS : FIRST_LOOKUP_MS;
+        long timeoutMs = currency.isOutdated(loop.nanoTime()) ? FIRST_LOOKUP_IN_OUTAGE_MS : FIRST_LOOKUP_MS;
         if (model.snapshot().holds(service)) {
             return Future.succeededFuture();
         }
