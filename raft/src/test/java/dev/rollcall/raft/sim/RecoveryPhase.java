@@ -139,7 +139,15 @@ final class RecoveryPhase {
     private void checkIdle(List<SimNode> recovered) {
         // Messages sent before the recovery, such as TimeoutNow, may still be in flight.
         simulation.timeline().runUntil(Math.max(simulation.timeline().now(), repairedAt + STRAGGLERS_MICROS));
-        await("become idle with one leader", () -> allAgree(recovered));
+        // A leader that has just been removed still has to hand over.
+        await(
+                "become idle with one leader",
+                () -> allAgree(recovered)
+                        && simulation
+                                .truth()
+                                .membership()
+                                .voters()
+                                .contains(leaderOf(recovered).id()));
         SimNode leader = leaderOf(recovered);
         long term = leader.softState().term();
         long sent = simulation.network().sent();

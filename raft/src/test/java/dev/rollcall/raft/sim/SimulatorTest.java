@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Test;
  * selects a seed, {@code -Dsim.runs=} sets the number of new ones, which derive from {@code -Dtest.seed}.
  */
 class SimulatorTest {
-    /** Together these seeds produce almost every kind of event. */
-    private static final long[] PINNED = LongStream.concat(LongStream.rangeClosed(1, 24), LongStream.of(28, 62, 80))
+    /** Together these seeds produce almost every kind of event. In the last, the leader is removed after the faults. */
+    private static final long[] PINNED = LongStream.concat(
+                    LongStream.rangeClosed(1, 24), LongStream.of(28, 62, 80, 239360714824518L))
             .toArray();
 
     private final Coverage coverage = new Coverage();
