@@ -5,6 +5,7 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.HostLookup;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientConnection;
 import io.vertx.core.http.HttpClientOptions;
@@ -15,7 +16,9 @@ import io.vertx.core.net.ConnectOptions;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
+import java.net.UnknownHostException;
 import java.util.List;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +28,10 @@ import org.jspecify.annotations.Nullable;
  * is not healthy.
  */
 final class CheckConnections {
+    private static final int MAX_ADDRESSES = 8;
+
     private final EventLoopExecutor loop;
-    private final TargetResolver resolver;
+    private final HostLookup hosts;
     private final Clients verifying;
     /**
      * Clients for checks that accept any certificate. Separate clients are necessary: Vert.x treats TLS options that
@@ -36,13 +41,12 @@ final class CheckConnections {
 
     /** One client for each protocol. */
     private record Clients(HttpClientAgent http2, NetClient tcp) {
-        private static Clients create(EventLoopExecutor loop) {
+        private static Clients create(Vertx vertx) {
             HttpClientOptions options = new HttpClientOptions()
                     .setProtocolVersion(HttpVersion.HTTP_2)
                     .setUseAlpn(true)
                     .setHttp2ClearTextUpgrade(false);
-            return new Clients(
-                    loop.vertx().createHttpClient(options), loop.vertx().createNetClient());
+            return new Clients(vertx.createHttpClient(options), vertx.createNetClient());
         }
 
         private void close() {
@@ -53,9 +57,9 @@ final class CheckConnections {
 
     CheckConnections(EventLoopExecutor loop, HostLookup hosts) {
         this.loop = loop;
-        this.resolver = new TargetResolver(loop, hosts);
-        this.verifying = Clients.create(loop);
-        this.trustingAll = Clients.create(loop);
+        this.hosts = hosts;
+        this.verifying = Clients.create(loop.vertx());
+        this.trustingAll = Clients.create(loop.vertx());
     }
 
     void close() {
@@ -76,15 +80,52 @@ final class CheckConnections {
             @Nullable ClientSSLOptions tls) {}
 
     /**
-     * Resolves the host of a check, see {@link TargetResolver#resolve}, and reads its TLS options.
+     * Resolves the host of a check, see {@link #addressesOf}, and reads its TLS options. This is separate from
+     * connecting, because an unavailable name server is not a failure of the service.
      *
      * @param tls null for a connection without TLS
      */
     Future<Target> resolve(String host, int port, @Nullable CheckTlsOptions tls, long timeoutMs) {
-        return resolver.resolve(host, port, timeoutMs)
+        return addressesOf(host, port, timeoutMs)
                 .compose(addresses -> tls == null
                         ? Future.succeededFuture(new Target(addresses, host, port, null))
                         : tls.current().map(current -> new Target(addresses, tls.serverName(host), port, current)));
+    }
+
+    /**
+     * Returns the addresses of a host. Fails with {@link LocalFailureException} if the lookup failed. Fails with {@link
+     * UnknownHostException} if the name does not exist: then the check or the DNS records are wrong, and clients cannot
+     * reach the service either.
+     */
+    private Future<List<SocketAddress>> addressesOf(String host, int port, long timeoutMs) {
+        SocketAddress loopback = SocketAddress.inetSocketAddress(port, "127.0.0.1");
+        if (host.equals("0.0.0.0")) {
+            return Future.succeededFuture(List.of(loopback));
+        }
+        // Many /etc/hosts files have only one of the two addresses of localhost (RFC 6761, 6.3).
+        if (host.equals("::") || host.equalsIgnoreCase("localhost")) {
+            return Future.succeededFuture(List.of(loopback, SocketAddress.inetSocketAddress(port, "::1")));
+        }
+        return StallAwareTimeout.of(loop, timeoutMs, hosts.resolveAll(host, port))
+                .map(all -> all.subList(0, Math.min(all.size(), MAX_ADDRESSES)))
+                .recover(failure -> Future.failedFuture(lookupFailure(host, timeoutMs, failure)));
+    }
+
+    private static Exception lookupFailure(String host, long timeoutMs, Throwable failure) {
+        if (failure instanceof TimeoutException) {
+            return new LocalFailureException(
+                    "cannot resolve " + host + ": no response from the name server within " + timeoutMs + " ms");
+        }
+        if (failure instanceof UnknownHostException) {
+            return new UnknownHostException("the host name " + host + " does not exist");
+        }
+        Throwable root = failure;
+        while (root.getCause() != null) {
+            root = root.getCause();
+        }
+        String reason = String.valueOf(root.getMessage());
+        String remedy = ProbeFailures.localError(reason);
+        return new LocalFailureException("cannot resolve " + host + ": " + (remedy == null ? reason : remedy));
     }
 
     /** Opens an HTTP/2 connection, and closes it after the exchange or the timeout. */
@@ -136,7 +177,7 @@ final class CheckConnections {
                 target.addresses(),
                 address -> Future.succeededFuture(address).compose(connect).toCompletionStage(),
                 close,
-                failure -> TlsFailures.reason(failure) != null);
+                failure -> ProbeFailures.tlsReason(failure) != null);
         Future<T> result = Future.fromCompletionStage(race.run()).compose(connection -> {
             // Set first, because a connection opened after the timeout is closed immediately.
             finished.future().onComplete(ignored -> close.accept(connection));

@@ -83,16 +83,13 @@ final class CommandRunner {
     /** Reads the output until the process exits; keeps its beginning. Returns false after a timeout. */
     private boolean drain(Process process, InputStream pipe, StringBuilder output, long timeoutMs)
             throws InterruptedException {
-        long startNanos = System.nanoTime();
-        boolean exited = false;
-        while (!exited) {
+        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        boolean exited;
+        do {
             exited = process.waitFor(POLL_MS, TimeUnit.MILLISECONDS);
             readAvailable(pipe, output);
-            if (!exited && (closed || System.nanoTime() - startNanos > TimeUnit.MILLISECONDS.toNanos(timeoutMs))) {
-                return false;
-            }
-        }
-        return true;
+        } while (!exited && !closed && System.nanoTime() - deadlineNanos <= 0);
+        return exited;
     }
 
     private static void readAvailable(InputStream pipe, StringBuilder output) {

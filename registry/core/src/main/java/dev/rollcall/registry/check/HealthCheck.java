@@ -197,15 +197,14 @@ final class HealthCheck {
 
     /** Continues a probed check with the status that another agent has found, unless results of this one have replaced it. */
     void takeOver(CheckSummary stored) {
-        if (source instanceof ProbeSchedule && (last == null || state.status() == Status.STARTING)) {
+        boolean probed = source instanceof ProbeSchedule;
+        if (probed && (last == null || state.status() == Status.STARTING)) {
             state = state.with(stored.status());
             for (int counted = 0; last != null && counted < failuresWhileStarting; counted++) {
                 state = stateAfter(last.outcome());
             }
         }
-        if (source instanceof ProbeSchedule
-                && status() == Status.PASSING
-                && !stored.output().isEmpty()) {
+        if (probed && status() == Status.PASSING && !stored.output().isEmpty()) {
             passingOutput = stored.output();
         }
     }
@@ -220,9 +219,7 @@ final class HealthCheck {
     }
 
     private void expireIfTtlHasEnded() {
-        if (source instanceof ReportTimer timer
-                && timer.remainingMs() <= 0
-                && state.status().getsTraffic()) {
+        if (state.status().getsTraffic() && source instanceof ReportTimer timer && timer.remainingMs() <= 0) {
             set(timer.expiry(), state.with(Status.CRITICAL));
         }
     }

@@ -88,15 +88,18 @@ public final class HealthChecks {
         List<HealthCheck> after = new ArrayList<>(definitions.size());
         boolean healthy = started && status().getsTraffic();
         for (CheckDefinition definition : definitions) {
-            HealthCheck running = continued.get(definition.id());
-            if (running == null) {
+            HealthCheck check = continued.get(definition.id());
+            if (check == null) {
                 Status initial = definition.initialStatus();
                 boolean keeps = healthy && keepTraffic.contains(initial) && !definition.setsTag();
-                after.add(create(definition, keeps ? Status.PASSING : initial));
+                check = new HealthCheck(this, definition, keeps ? Status.PASSING : initial);
+                if (started) {
+                    check.start();
+                }
             } else {
-                running.change(definition);
-                after.add(running);
+                check.change(definition);
             }
+            after.add(check);
         }
         ended.forEach(HealthCheck::stop);
         checks = List.copyOf(after);
@@ -142,14 +145,6 @@ public final class HealthChecks {
 
     private static String withoutPosition(CheckDefinition check) {
         return check.id().replaceFirst("^(service:.+?)(:[0-9]+)+$", "$1");
-    }
-
-    private HealthCheck create(CheckDefinition definition, Status initial) {
-        HealthCheck check = new HealthCheck(this, definition, initial);
-        if (started) {
-            check.start();
-        }
-        return check;
     }
 
     /**

@@ -46,10 +46,8 @@ record HttpProbe(
                 }))
                 .compose(response -> {
                     int status = response.status().code();
-                    String location = check.followRedirects() && REDIRECTS.contains(status)
-                            ? response.headers().get("Location")
-                            : null;
-                    if (location == null) {
+                    String location = response.headers().get("Location");
+                    if (location == null || !check.followRedirects() || !REDIRECTS.contains(status)) {
                         return Future.succeededFuture(result(response));
                     }
                     if (redirects == 0) {

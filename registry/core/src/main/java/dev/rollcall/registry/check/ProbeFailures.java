@@ -1,12 +1,16 @@
 package dev.rollcall.registry.check;
 
 import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.check.StallAwareTimeout.StalledException;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ConnectTimeoutException;
+import io.netty.handler.ssl.NotSslRecordException;
 import java.net.BindException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -55,7 +59,7 @@ final class ProbeFailures {
         if (failure instanceof ConnectException) {
             return new CheckResult(Outcome.REFUSED, "connection refused");
         }
-        String tls = TlsFailures.reason(failure);
+        String tls = tlsReason(failure);
         return new CheckResult(Outcome.FAIL, tls == null ? message(failure) : tls);
     }
 
@@ -64,7 +68,7 @@ final class ProbeFailures {
      */
     private static @Nullable String localReason(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof StalledException || cause instanceof LocalFailureException) {
+            if (cause instanceof LocalFailureException) {
                 return message(cause);
             }
             if (cause instanceof OutOfMemoryError || cause instanceof RejectedExecutionException) {
@@ -98,5 +102,34 @@ final class ProbeFailures {
     private static String message(Throwable failure) {
         String text = failure.getMessage();
         return text == null ? failure.getClass().getSimpleName() : text;
+    }
+
+    /** Returns the reason and a remedy for a failed TLS handshake; null for other failures, or if the message is sufficient. */
+    static @Nullable String tlsReason(Throwable failure) {
+        // The innermost cause is the most specific.
+        String inner = failure.getCause() == null ? null : tlsReason(failure.getCause());
+        return inner != null ? inner : specificTlsReason(failure);
+    }
+
+    private static @Nullable String specificTlsReason(Throwable cause) {
+        String text = String.valueOf(cause.getMessage());
+        if (cause instanceof CertificateExpiredException) {
+            return "the service's certificate has expired (" + text + "): renew it";
+        }
+        if (cause instanceof CertificateNotYetValidException) {
+            return "the service's certificate is not valid yet (" + text + "): check the clocks of both machines";
+        }
+        if (cause instanceof CertPathBuilderException) {
+            return "the service's certificate is not trusted: set --check-ca-file (ca-file in a services file) to a file with its CA";
+        }
+        if (cause instanceof NotSslRecordException) {
+            return "the service does not use TLS on this port: use http://, tcp:// or grpc://, without tls";
+        }
+        if (cause instanceof CertificateException
+                && (text.startsWith("No subject alternative") || text.startsWith("No name"))) {
+            return "the service's certificate is for another host (" + text
+                    + "): use a host in the check's URL that the certificate names";
+        }
+        return null;
     }
 }

@@ -82,9 +82,8 @@ public final class ProbeProblems {
         Instant since = loggedSince;
         if (affected.isEmpty() && since != null) {
             loggedSince = null;
-            LOG.info(
-                    "health checks run again, after {} s",
-                    Duration.between(since, Instant.now()).toSeconds());
+            Duration outage = Duration.between(since, Instant.now());
+            LOG.info("health checks run again, after {} s", outage.toSeconds());
         }
     }
 

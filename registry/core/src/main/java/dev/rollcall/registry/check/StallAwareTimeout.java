@@ -14,16 +14,6 @@ import java.util.concurrent.TimeoutException;
  * its loop.
  */
 final class StallAwareTimeout<T> {
-    /**
-     * Thrown if a probe failed after the agent stalled for longer than the timeout, so that the stall may be the cause.
-     */
-    static final class StalledException extends Exception {
-        private static final long serialVersionUID = 1;
-
-        StalledException(long stalledMs, Throwable cause) {
-            super("the agent was stalled for " + stalledMs + " ms", cause);
-        }
-    }
 
     private static final int MIN_STEPS = 10;
     private static final long MAX_STEP_MS = 100;
@@ -46,7 +36,7 @@ final class StallAwareTimeout<T> {
     /**
      * Returns a future that completes with the result of {@code future}, or fails with a {@link TimeoutException} once
      * the loop has run for the timeout. A failure after a stall longer than the timeout becomes a {@link
-     * StalledException}.
+     * LocalFailureException}, because the stall may be the cause.
      */
     static <T> Future<T> of(EventLoopExecutor loop, long timeoutMs, Future<T> future) {
         StallAwareTimeout<T> timeout = new StallAwareTimeout<>(loop, timeoutMs);
@@ -87,6 +77,7 @@ final class StallAwareTimeout<T> {
     private void fail(Throwable cause) {
         updateRunningTime();
         long stalledMs = TimeUnit.NANOSECONDS.toMillis(lastStepNanos - startNanos - runningNanos);
-        outcome.tryFail(stalledMs > timeoutMs ? new StalledException(stalledMs, cause) : cause);
+        String stalled = "the agent was stalled for " + stalledMs + " ms";
+        outcome.tryFail(stalledMs > timeoutMs ? new LocalFailureException(stalled).initCause(cause) : cause);
     }
 }

@@ -23,7 +23,7 @@ public final class EventLoopExecutor implements EventLoop {
 
     /** Uses the caller's event loop if there is one, otherwise a new one. */
     public EventLoopExecutor(Vertx vertx) {
-        this(vertx, new VertxScheduler(vertx));
+        this(vertx, new VertxScheduler(vertx, vertx.getOrCreateContext()));
     }
 
     /** Uses another thread, clock and randomness, for example those of a simulation. */
@@ -124,16 +124,7 @@ public final class EventLoopExecutor implements EventLoop {
      */
     public <T> Future<T> withTimeout(long timeoutMs, Future<T> future) {
         Promise<T> promise = Promise.promise();
-        long timer = after(
-                timeoutMs, () -> promise.tryFail(new TimeoutException("no response within " + timeoutMs + " ms")));
-        future.onComplete(result -> run(() -> {
-            scheduler.cancel(timer);
-            if (result.succeeded()) {
-                promise.tryComplete(result.result());
-            } else {
-                promise.tryFail(result.cause());
-            }
-        }));
+        await(future.toCompletionStage(), timeoutMs, promise::complete, promise::fail);
         return promise.future();
     }
 }

@@ -9,18 +9,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGenerator;
 
 /** A Vert.x event loop with the clocks of the system. */
-final class VertxScheduler implements Scheduler {
+record VertxScheduler(Vertx vertx, Context context) implements Scheduler {
     /** Usable from every thread, unlike a stored {@link ThreadLocalRandom}. */
     private static final RandomGenerator RANDOM =
             () -> ThreadLocalRandom.current().nextLong();
-
-    private final Vertx vertx;
-    private final Context context;
-
-    VertxScheduler(Vertx vertx) {
-        this.vertx = vertx;
-        this.context = vertx.getOrCreateContext();
-    }
 
     @Override
     public void run(Runnable task) {

@@ -40,7 +40,8 @@ class ProbeFailuresTest {
                 new OutOfMemoryError("unable to create native thread"),
                 new IllegalStateException(new OutOfMemoryError("Cannot reserve 4194304 bytes of direct buffer memory")),
                 new RejectedExecutionException("event executor terminated"),
-                new StallAwareTimeout.StalledException(5_000, new IOException("Connection reset by peer")));
+                new LocalFailureException("the agent was stalled for 5000 ms")
+                        .initCause(new IOException("Connection reset by peer")));
     }
 
     @ParameterizedTest

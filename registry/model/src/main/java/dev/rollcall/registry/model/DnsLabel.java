@@ -25,7 +25,8 @@ public final class DnsLabel {
      */
     public static String require(String what, String text) {
         if (!isLegal(text)) {
-            throw new InvalidServiceException(HostNames.noLabel(what, text));
+            throw new InvalidServiceException(what + " '" + text
+                    + "' is not a DNS label: use 1 to 63 of a-z, 0-9 and '-', not starting or ending with '-'");
         }
         return text;
     }

@@ -117,10 +117,7 @@ public final class PrivateFiles {
     }
 
     private static FileAttribute<?>[] mode(String permissions) {
-        return POSIX
-                ? new FileAttribute<?>[] {
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
-                }
-                : new FileAttribute<?>[0];
+        FileAttribute<?> mode = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions));
+        return POSIX ? new FileAttribute<?>[] {mode} : new FileAttribute<?>[0];
     }
 }

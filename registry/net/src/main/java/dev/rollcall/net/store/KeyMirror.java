@@ -413,9 +413,7 @@ public final class KeyMirror<C> {
         }
         long watching = attempt;
         release();
-        if (watching == attempt) {
-            listener.watching(identified);
-        }
+        ifCurrent(watching, () -> listener.watching(identified));
     }
 
     private void receive(long through, List<C> changes) {
@@ -467,7 +465,7 @@ public final class KeyMirror<C> {
     }
 
     private void replaced() {
-        abortWatch();
+        endWatch(KeySource.Watch::abort);
         retry(new HistoryLostException("the store has another history, for example after a restore"));
     }
 
@@ -517,7 +515,7 @@ public final class KeyMirror<C> {
         if (elapsedMs(progressNanos) < PROBE_INTERVAL_MS) {
             schedule(RECHECK_MS, this::probe);
         } else {
-            abortWatch();
+            endWatch(KeySource.Watch::abort);
             retry(new TimeoutException("the watch does not deliver the changes after revision " + revision));
         }
     }
@@ -557,11 +555,11 @@ public final class KeyMirror<C> {
         }
     }
 
-    private void abortWatch() {
+    private void endWatch(Consumer<KeySource.Watch> end) {
         KeySource.Watch open = watch;
         watch = null;
         if (open != null) {
-            open.abort();
+            end.accept(open);
         }
     }
 
@@ -573,11 +571,7 @@ public final class KeyMirror<C> {
         held.clear();
         heldBytes = 0;
         loop.cancel(timer);
-        KeySource.Watch open = watch;
-        watch = null;
-        if (open != null) {
-            open.close();
-        }
+        endWatch(KeySource.Watch::close);
     }
 
     private <T> void await(CompletionStage<T> call, Consumer<T> next) {
@@ -585,38 +579,32 @@ public final class KeyMirror<C> {
         loop.await(
                 call,
                 CALL_TIMEOUT_MS,
-                result -> {
-                    if (asking == attempt) {
-                        next.accept(result);
-                    }
-                },
-                cause -> {
-                    if (asking == attempt) {
-                        if (cause instanceof TimeoutException) {
-                            abortWatch();
-                        }
-                        retry(cause);
-                    }
-                });
+                result -> ifCurrent(asking, () -> next.accept(result)),
+                cause -> ifCurrent(asking, () -> callFailed(cause)));
+    }
+
+    private void callFailed(Throwable cause) {
+        if (cause instanceof TimeoutException) {
+            endWatch(KeySource.Watch::abort);
+        }
+        retry(cause);
     }
 
     private void inAttempt(long expected, Runnable task) {
-        loop.run(() -> {
-            if (expected == attempt) {
-                task.run();
-            }
-        });
+        loop.run(() -> ifCurrent(expected, task));
+    }
+
+    private void ifCurrent(long expected, Runnable task) {
+        if (expected == attempt) {
+            task.run();
+        }
     }
 
     /** Replaces the only timer. */
     private void schedule(long delayMs, Runnable task) {
         long scheduling = attempt;
         loop.cancel(timer);
-        timer = loop.after(delayMs, () -> {
-            if (scheduling == attempt) {
-                task.run();
-            }
-        });
+        timer = loop.after(delayMs, () -> ifCurrent(scheduling, task));
     }
 
     private long elapsedMs(long sinceNanos) {

@@ -44,18 +44,14 @@ public final class EventStreamParser {
         int start = 0;
         for (int i = 0; i < bytes.length; i++) {
             byte b = bytes[i];
-            if (b != '\n' && b != '\r') {
-                afterCarriageReturn = false;
-                continue;
-            }
             if (b == '\n' && afterCarriageReturn) {
-                afterCarriageReturn = false;
-            } else {
+                start = i + 1;
+            } else if (b == '\n' || b == '\r') {
                 append(bytes, start, i);
                 endLine();
-                afterCarriageReturn = b == '\r';
+                start = i + 1;
             }
-            start = i + 1;
+            afterCarriageReturn = b == '\r';
         }
         append(bytes, start, bytes.length);
     }
@@ -93,10 +89,7 @@ public final class EventStreamParser {
         if (name.equals("event")) {
             event = value;
         } else if (name.equals("data")) {
-            if (hasData) {
-                data.append('\n');
-            }
-            data.append(value);
+            data.append(hasData ? "\n" : "").append(value);
             hasData = true;
         }
     }

@@ -26,12 +26,6 @@ public final class HostNames {
         return true;
     }
 
-    /** Returns the error message for a text that is no label. */
-    public static String noLabel(String what, String text) {
-        return what + " '" + text
-                + "' is not a DNS label: use 1 to 63 of a-z, 0-9 and '-', not starting or ending with '-'";
-    }
-
     /**
      * Validates a host without brackets and returns it in ASCII.
      *
@@ -75,13 +69,6 @@ public final class HostNames {
     }
 
     private static boolean isHostCharacter(int c) {
-        return (c >= 'a' && c <= 'z')
-                || (c >= 'A' && c <= 'Z')
-                || (c >= '0' && c <= '9')
-                || c == '.'
-                || c == '-'
-                || c == '_'
-                || c == ':'
-                || c == '%';
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || ".-_:%".indexOf(c) >= 0;
     }
 }

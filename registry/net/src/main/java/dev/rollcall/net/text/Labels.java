@@ -69,7 +69,6 @@ public final class Labels {
     }
 
     private static String hash(String text) {
-
         byte[] digest = Sha256.create().digest(text.getBytes(StandardCharsets.UTF_8));
         return HexFormat.of().formatHex(digest).substring(0, HASH_LENGTH);
     }

@@ -55,11 +55,8 @@ public final class TextFile {
         String text = decoded.flip().toString().replace("\r\n", "\n").replace('\r', '\n');
         int nul = text.indexOf('\0');
         if (invalid || nul >= 0) {
-            long line = 1
-                    + text.chars()
-                            .limit(nul < 0 ? text.length() : nul)
-                            .filter(c -> c == '\n')
-                            .count();
+            String valid = nul < 0 ? text : text.substring(0, nul);
+            long line = 1 + valid.chars().filter(c -> c == '\n').count();
             throw new IOException(file + " is not " + charset + " text in line " + line + ": save it as UTF-8");
         }
         // Files that were concatenated have further marks.
