@@ -27,12 +27,8 @@ final class CurrentEndpoints {
      * @param live whether the list is kept up to date
      * @param asOfNanos if it is not, the time until which it was
      */
-    private record State(@Nullable List<Endpoint> endpoints, long index, boolean cached, boolean live, long asOfNanos) {
-
-        State at(boolean nowLive, long nanos) {
-            return new State(endpoints, index, cached, nowLive, nanos);
-        }
-    }
+    private record State(
+            @Nullable List<Endpoint> endpoints, long index, boolean cached, boolean live, long asOfNanos) {}
 
     private volatile State state;
     /** Whether the current stream has sent endpoints, so that an empty list from it is a change. */
@@ -62,7 +58,7 @@ final class CurrentEndpoints {
     void disconnected(long nowNanos) {
         streamHadEndpoints = false;
         if (state.live) {
-            state = state.at(false, nowNanos);
+            state = new State(state.endpoints, state.index, state.cached, false, nowNanos);
         }
     }
 

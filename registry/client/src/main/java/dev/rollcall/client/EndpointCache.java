@@ -107,7 +107,7 @@ public final class EndpointCache {
     /** Marks the lists that are up to date, because a file is written only when its list changes. */
     public void touch(Stream<FollowedList> lists) {
         List<Path> files = lists.filter(FollowedList::isLive)
-                .map(list -> file(list.target()))
+                .map(list -> file(list.target))
                 .toList();
         inWorker(() -> {
             FileTime now = FileTime.fromMillis(System.currentTimeMillis());

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 @API(status = API.Status.INTERNAL)
 public final class FollowedList {
-    private final String target;
+    final String target;
     private final Settings settings;
     private final Consumer<List<Endpoint>> listener;
     private final CurrentEndpoints current = new CurrentEndpoints(System.nanoTime());
@@ -61,10 +61,6 @@ public final class FollowedList {
             var unused = settings.cache.load(target).thenAcceptAsync(this::loaded, settings.loop);
             after(settings.firstListTimeout.toMillis() / 5, this::useCache);
         }
-    }
-
-    String target() {
-        return target;
     }
 
     /** Whether the list is from the cache. */

@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The agents, credentials, timeouts and limits of a {@link Rollcall}. An invalid value throws {@link IllegalArgumentException}. */
@@ -40,11 +39,8 @@ public final class RollcallBuilder {
      * Registrations use the first one, and subscriptions the first one that works.
      */
     public RollcallBuilder agents(String... addresses) {
-        require(addresses.length > 0, "no agent configured: at least one host:port is required");
+        agents = HttpAgent.parseAddresses(addresses);
         tls = addresses[0].startsWith("https://");
-        agents = Stream.of(addresses)
-                .map(text -> HttpAgent.parseAddress(text, tls))
-                .toList();
         return this;
     }
 

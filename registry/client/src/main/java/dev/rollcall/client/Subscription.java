@@ -47,7 +47,7 @@ public final class Subscription implements AutoCloseable {
     public Endpoint pick() {
         List<Endpoint> list = endpoints();
         if (list.isEmpty()) {
-            throw new NoEndpointsException(feed.list.target(), "service " + feed.list.target() + " has no endpoints");
+            throw new NoEndpointsException(feed.list.target, "service " + feed.list.target + " has no endpoints");
         }
         Rotation current = rotation;
         if (current == null || current.list != list) {

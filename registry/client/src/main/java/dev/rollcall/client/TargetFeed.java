@@ -60,15 +60,14 @@ final class TargetFeed implements EventStream.Listener {
     }
 
     NoEndpointsException closedException() {
-        return new NoEndpointsException(list.target(), "the subscription to " + list.target() + " is closed");
+        return new NoEndpointsException(list.target, "the subscription to " + list.target + " is closed");
     }
 
     private NoEndpointsException timeout() {
         String reason = problem;
-        return new NoEndpointsException(
-                list.target(),
-                "no agent sent the endpoints of " + list.target() + " within "
-                        + agents.firstListTimeout().toMillis() + " ms" + (reason == null ? "" : ": " + reason));
+        long timeoutMs = agents.firstListTimeout().toMillis();
+        String text = "no agent sent the endpoints of " + list.target + " within " + timeoutMs + " ms";
+        return new NoEndpointsException(list.target, reason == null ? text : text + ": " + reason);
     }
 
     @Override

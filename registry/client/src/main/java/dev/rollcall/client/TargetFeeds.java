@@ -69,7 +69,7 @@ final class TargetFeeds {
 
     private synchronized void unsubscribe(TargetFeed feed, Runnable end) {
         end.run();
-        if (!feed.latest.hasListeners() && feed.lookupNanos == null && feeds.remove(feed.list.target(), feed)) {
+        if (!feed.latest.hasListeners() && feed.lookupNanos == null && feeds.remove(feed.list.target, feed)) {
             feed.close(false);
         }
     }
@@ -95,7 +95,7 @@ final class TargetFeeds {
                 .min(Comparator.comparing(TargetFeed::hasEndpoints).thenComparing(feed -> feed.lookupNanos))
                 .orElseThrow(() -> new NoEndpointsException(
                         wanted, "cannot follow " + wanted + ": already following " + maxTargets + " services"));
-        feeds.remove(unused.list.target());
+        feeds.remove(unused.list.target);
         unused.close(true);
     }
 

@@ -27,13 +27,11 @@ final class LoadBalancerDefaults implements BeanFactoryPostProcessor {
     @Override
     public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
         Environment environment = beans.getBean(Environment.class);
+        Supplier<RollcallLoadBalancer> balancer = () -> new RollcallLoadBalancer(
+                beans.getBean(ServiceInstanceListSupplier.class),
+                beans.getBean(RollcallProperties.class).effectiveZone(environment));
         if (replaceDefault(beans, "discoveryClientServiceInstanceListSupplier", () -> supplier(beans, environment))) {
-            replaceDefault(
-                    beans,
-                    "reactorServiceInstanceLoadBalancer",
-                    () -> new RollcallLoadBalancer(
-                            beans.getBean(ServiceInstanceListSupplier.class),
-                            beans.getBean(RollcallProperties.class).effectiveZone(environment)));
+            replaceDefault(beans, "reactorServiceInstanceLoadBalancer", balancer);
         }
     }
 

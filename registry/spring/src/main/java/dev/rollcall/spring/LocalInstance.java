@@ -16,7 +16,7 @@ import org.springframework.expression.spel.support.StandardEvaluationContext;
 import org.springframework.util.ClassUtils;
 
 /** Derives the instance to register from the properties, the running web server and Actuator. */
-final class LocalInstance {
+record LocalInstance(RollcallProperties.Service service, ApplicationContext context) {
     // These methods are the same in Boot 3.5 and 4, but the packages of their types are not.
     private static final SpelExpressionParser PARSER = new SpelExpressionParser();
     private static final Expression SERVER_PORT = PARSER.parseExpression("webServer?.port");
@@ -24,14 +24,6 @@ final class LocalInstance {
             PARSER.parseExpression("getBean('healthEndpoint').healthForPath('readiness')?.status");
     private static final Expression READINESS_HTTP_STATUS = PARSER.parseExpression(
             "getBean('healthEndpointGroups').get('readiness')?.httpCodeStatusMapper?.getStatusCode(#status)");
-
-    private final RollcallProperties.Service service;
-    private final ApplicationContext context;
-
-    LocalInstance(RollcallProperties.Service service, ApplicationContext context) {
-        this.service = service;
-        this.context = context;
-    }
 
     /** Returns the instance, or null if the application has no port. The web server must have started. */
     @Nullable

@@ -16,14 +16,8 @@ import org.springframework.cloud.client.ServiceInstance;
  * <p>A failed lookup is logged and gives an empty list. An error would keep Spring from asking the other discovery
  * clients, and would make a gateway with a discovery locator drop its configured routes too.
  */
-final class Lookups {
+record Lookups(Rollcall rollcall) {
     private static final Log LOG = LogFactory.getLog(Lookups.class);
-
-    private final Rollcall rollcall;
-
-    Lookups(Rollcall rollcall) {
-        this.rollcall = rollcall;
-    }
 
     CompletableFuture<List<Endpoint>> endpoints(String target) {
         try {

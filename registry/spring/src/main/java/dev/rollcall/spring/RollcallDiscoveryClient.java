@@ -5,15 +5,9 @@ import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 
 /** Spring Cloud's blocking view of Rollcall. Only the first lookup of a name waits for an agent. */
-final class RollcallDiscoveryClient implements DiscoveryClient {
+record RollcallDiscoveryClient(Lookups lookups) implements DiscoveryClient {
     /** Before the default order, so that Spring prefers Rollcall to other registries, as the load balancer does. */
     static final int ORDER = DEFAULT_ORDER - 1;
-
-    private final Lookups lookups;
-
-    RollcallDiscoveryClient(Lookups lookups) {
-        this.lookups = lookups;
-    }
 
     @Override
     public String description() {

@@ -6,12 +6,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Spring Cloud's reactive view of Rollcall. Each subscriber gets the list that is current when it subscribes. */
-final class RollcallReactiveDiscoveryClient implements ReactiveDiscoveryClient {
-    private final Lookups lookups;
-
-    RollcallReactiveDiscoveryClient(Lookups lookups) {
-        this.lookups = lookups;
-    }
+record RollcallReactiveDiscoveryClient(Lookups lookups) implements ReactiveDiscoveryClient {
 
     @Override
     public String description() {

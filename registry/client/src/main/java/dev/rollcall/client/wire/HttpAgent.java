@@ -14,12 +14,14 @@ import java.net.http.HttpTimeoutException;
 import java.nio.channels.UnresolvedAddressException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,8 +56,16 @@ public final class HttpAgent implements EventStream.Source {
         this.timeout = timeout;
     }
 
-    /** Parses {@code host} or {@code host:port}, which has to begin with {@code https://} if and only if {@code tls} is set. */
-    public static Authority parseAddress(String text, boolean tls) {
+    /** Parses at least one {@code host} or {@code host:port}. Either all or none have to begin with {@code https://}. */
+    public static List<Authority> parseAddresses(String... texts) {
+        if (texts.length == 0) {
+            throw new IllegalArgumentException("no agent configured: at least one host:port is required");
+        }
+        boolean tls = texts[0].startsWith(HTTPS);
+        return Stream.of(texts).map(text -> parseAddress(text, tls)).toList();
+    }
+
+    private static Authority parseAddress(String text, boolean tls) {
         if (text.startsWith(HTTPS) != tls) {
             throw new IllegalArgumentException("either all agents or none must begin with https://: " + text);
         }

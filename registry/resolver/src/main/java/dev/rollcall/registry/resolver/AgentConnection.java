@@ -1,14 +1,22 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.client.wire.PemFiles;
 import dev.rollcall.net.Authority;
 import dev.rollcall.net.Backoff;
+import dev.rollcall.net.text.TextFile;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientConnection;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpConnectOptions;
 import io.vertx.core.http.HttpVersion;
+import io.vertx.core.net.ClientSSLOptions;
+import io.vertx.core.net.PemKeyCertOptions;
+import io.vertx.core.net.PemTrustOptions;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Random;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -69,15 +77,16 @@ final class AgentConnection {
         open(agent())
                 .onComplete(done -> vertx.cancelTimer(deadline))
                 .onSuccess(opened -> connected(attemptedIndex, opened))
-                .onFailure(failure -> tryNext(attemptedIndex, "cannot connect: " + AgentTls.reason(failure)));
+                .onFailure(failure -> tryNext(attemptedIndex, "cannot connect: " + reason(failure)));
     }
 
     /** Opens a connection with the TLS settings of the options. */
     private Future<HttpClientConnection> open(Authority agent) {
         HttpConnectOptions to = new HttpConnectOptions().setHost(agent.host()).setPort(agent.port());
-        AgentTls files = options.tls;
+        PemFiles files = options.tls;
         return files != null
-                ? files.read(vertx).compose(tls -> open(to.setSsl(true).setSslOptions(tls)))
+                ? readTls(files.ca(), files.certificate(), files.key())
+                        .compose(tls -> open(to.setSsl(true).setSslOptions(tls)))
                 : open(to);
     }
 
@@ -153,5 +162,35 @@ final class AgentConnection {
 
     private Authority agent() {
         return options.agents.get(Math.floorMod(agentIndex, options.agents.size()));
+    }
+
+    /** Reads the certificates for each new connection, so that replaced files need no restart. */
+    private Future<ClientSSLOptions> readTls(@Nullable Path ca, @Nullable Path certificate, @Nullable Path key) {
+        ClientSSLOptions tls =
+                new ClientSSLOptions().setHostnameVerificationAlgorithm("HTTPS").setUseAlpn(true);
+        Future<ClientSSLOptions> trusting = ca == null
+                ? Future.succeededFuture(tls)
+                : readPem(ca).map(pem -> tls.setTrustOptions(new PemTrustOptions().addCertValue(pem)));
+        return certificate == null || key == null
+                ? trusting
+                : trusting.compose(v -> Future.all(readPem(certificate), readPem(key)))
+                        .map(files -> tls.setKeyCertOptions(new PemKeyCertOptions()
+                                .addCertValue(files.resultAt(0))
+                                .addKeyValue(files.resultAt(1))));
+    }
+
+    /** The message of the first cause, which says for example why a certificate was refused. */
+    private static String reason(Throwable failure) {
+        return failure.getCause() == null ? String.valueOf(failure.getMessage()) : reason(failure.getCause());
+    }
+
+    private Future<Buffer> readPem(Path file) {
+        return vertx.fileSystem().readFile(file.toString()).compose(content -> {
+            try {
+                return Future.succeededFuture(Buffer.buffer(TextFile.pem(content.getBytes())));
+            } catch (IOException incomplete) {
+                return Future.failedFuture(file + ": " + incomplete.getMessage());
+            }
+        });
     }
 }

@@ -49,14 +49,12 @@ public final class RollcallMetrics implements MeterBinder {
     private record FeedMeters(MeterRegistry registry, ServiceFeed feed) {
         List<Meter> register() {
             ServiceTraffic traffic = feed.traffic;
+            ToDoubleFunction<ServiceStatus> ageSeconds = now -> now.ageMs() / 1_000.0;
             return List.of(
                     gauge("endpoints", "Endpoints, including ejected ones", ServiceStatus::endpoints),
                     gauge("endpoints.ejected", "Endpoints that get no requests after failures", ServiceStatus::ejected),
                     gauge("list.cached", "1 while the list is one from the cache", now -> now.cached() ? 1 : 0),
-                    gauge(
-                            "list.age.seconds",
-                            "Time for which no agent has updated the list",
-                            now -> now.ageMs() / 1_000.0),
+                    gauge("list.age.seconds", "Time for which no agent has updated the list", ageSeconds),
                     counter("ejections", Tags.empty(), f -> traffic.health.ejections()),
                     counter("requests", Tags.of("outcome", "responded"), f -> traffic.responded.sum()),
                     counter("requests", Tags.of("outcome", "interrupted"), f -> traffic.interrupted.sum()),

@@ -3,6 +3,7 @@ package dev.rollcall.registry.resolver;
 import dev.rollcall.client.Rollcall;
 import dev.rollcall.client.RollcallBuilder;
 import dev.rollcall.client.wire.HttpAgent;
+import dev.rollcall.client.wire.PemFiles;
 import dev.rollcall.net.Authority;
 import dev.rollcall.registry.balance.EjectionPolicy;
 import io.vertx.core.http.HttpHeaders;
@@ -24,7 +25,7 @@ public final class RollcallOptions {
     List<Authority> agents = List.of();
 
     @Nullable
-    AgentTls tls;
+    PemFiles tls;
 
     private Duration firstListTimeout = Duration.ofSeconds(5);
     private Duration silenceTimeout = Duration.ofSeconds(40);
@@ -69,14 +70,9 @@ public final class RollcallOptions {
      *     brackets; the default port is 2379. Either all or none begin with {@code https://}
      */
     public static RollcallOptions of(String... agents) {
-        if (agents.length == 0) {
-            throw new IllegalArgumentException("no agent configured: at least one host:port is required");
-        }
         RollcallOptions options = new RollcallOptions();
-        options.tls = agents[0].startsWith(HTTPS) ? new AgentTls(null, null, null) : null;
-        options.agents = Arrays.stream(agents)
-                .map(agent -> HttpAgent.parseAddress(agent, options.tls != null))
-                .toList();
+        options.agents = HttpAgent.parseAddresses(agents);
+        options.tls = agents[0].startsWith(HTTPS) ? new PemFiles(null, null, null) : null;
         return options;
     }
 
@@ -100,14 +96,14 @@ public final class RollcallOptions {
 
     /** Sets the CA certificates that agents are verified with, in PEM; by default those of the JVM. Read for each connection. */
     public RollcallOptions withCaFile(Path file) {
-        AgentTls files = requireTls();
-        return with(copy -> copy.tls = new AgentTls(file, files.certificate(), files.key()));
+        PemFiles files = requireTls();
+        return with(copy -> copy.tls = new PemFiles(file, files.certificate(), files.key()));
     }
 
     /** Sets the client certificate and its private key, in PEM, for agents that require one. Read for each connection. */
     public RollcallOptions withCertificate(Path certificate, Path key) {
-        AgentTls files = requireTls();
-        return with(copy -> copy.tls = new AgentTls(files.ca(), certificate, key));
+        PemFiles files = requireTls();
+        return with(copy -> copy.tls = new PemFiles(files.ca(), certificate, key));
     }
 
     /** Sets the token for registrations, and for lookups at agents with {@code --require-read-permission}. Surrounding white space is ignored. */
@@ -120,7 +116,7 @@ public final class RollcallOptions {
         return token == null ? request : request.putHeader(HttpHeaders.AUTHORIZATION, "Bearer " + token);
     }
 
-    private AgentTls requireTls() {
+    private PemFiles requireTls() {
         if (tls == null) {
             throw new IllegalArgumentException("certificates need agents that begin with https://");
         }

@@ -231,7 +231,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
                 .filter(feed -> feed.isEmpty() || TargetText.maySelect(feed.service))
                 .min(Comparator.comparing(ServiceFeed::isEmpty)
                         .reversed()
-                        .thenComparingLong(ServiceFeed::lastUsedNanos))
+                        .thenComparingLong(feed -> feed.lastUsedNanos))
                 .orElseThrow(() -> new NoEndpointsException(
                         wanted,
                         "cannot follow " + wanted + ": already following " + options.maxServices() + " services"));

@@ -26,8 +26,8 @@ final class ServiceFeed {
     private final Set<Promise<List<ServiceEndpoint>>> waiting = ConcurrentHashMap.newKeySet();
 
     private volatile @Nullable List<ServiceEndpoint> current;
-    private volatile long lastUsedNanos = System.nanoTime();
-    private volatile boolean closed;
+    volatile long lastUsedNanos = System.nanoTime();
+    volatile boolean closed;
 
     /** Receives changes of the services that are followed. Called in the resolver's context. */
     interface Listener {
@@ -96,14 +96,6 @@ final class ServiceFeed {
     boolean isEmpty() {
         List<ServiceEndpoint> known = current;
         return known == null || known.isEmpty();
-    }
-
-    long lastUsedNanos() {
-        return lastUsedNanos;
-    }
-
-    boolean isClosed() {
-        return closed;
     }
 
     /** Closes the stream and fails pending requests. */

@@ -7,7 +7,6 @@ import dev.rollcall.net.text.Labels;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.net.text.TargetText;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientConnection;
 import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
@@ -32,9 +31,7 @@ final class ServiceStream {
     private static final String EVENT_STREAM = "text/event-stream";
 
     private final String service;
-    private final Vertx vertx;
-    private final RollcallOptions options;
-    private final AgentConnection link;
+    private final RollcallResolver resolver;
     private final FollowedList list;
 
     private @Nullable HttpClientRequest request;
@@ -51,9 +48,7 @@ final class ServiceStream {
 
     ServiceStream(String service, RollcallResolver resolver, FollowedList list) {
         this.service = service;
-        this.vertx = resolver.vertx;
-        this.options = resolver.options;
-        this.link = resolver.link;
+        this.resolver = resolver;
         this.list = list;
     }
 
@@ -76,7 +71,7 @@ final class ServiceStream {
                 .setURI(TargetText.path(connection == labelsOnly ? Labels.of(service) : service))
                 .putHeader(HttpHeaders.ACCEPT, EVENT_STREAM);
         connection
-                .request(options.authorize(get))
+                .request(resolver.options.authorize(get))
                 .compose(opened -> {
                     if (number != streamNumber) {
                         opened.reset();
@@ -102,9 +97,10 @@ final class ServiceStream {
      * firstListTimeout}.
      */
     boolean isSilent(long nowNanos) {
-        boolean noData = nowNanos - lastByteNanos > options.silenceTimeout().toNanos();
-        long maxWaitNanos = options.firstListTimeout().toNanos();
-        return isOpen && (noData || (!hasList && nowNanos - openedNanos > maxWaitNanos));
+        long maxSilenceNanos = resolver.options.silenceTimeout().toNanos();
+        long maxWaitNanos = resolver.options.firstListTimeout().toNanos();
+        return isOpen
+                && (nowNanos - lastByteNanos > maxSilenceNanos || (!hasList && nowNanos - openedNanos > maxWaitNanos));
     }
 
     /** Closes the stream for good. */
@@ -122,7 +118,7 @@ final class ServiceStream {
         String type = response.getHeader(HttpHeaders.CONTENT_TYPE);
         int status = response.statusCode();
         if (status >= 500) {
-            link.disconnect(connection, "status " + status);
+            resolver.link.disconnect(connection, "status " + status);
         } else if (status == 401 || status == 403) {
             String advice = "set a token that may read the service with RollcallOptions.withToken";
             reopenLater(connection, "status " + status + ": " + advice);
@@ -167,7 +163,7 @@ final class ServiceStream {
 
     private void streamEnded(int number, HttpClientConnection connection, String reason) {
         if (number == streamNumber) {
-            link.disconnect(connection, reason);
+            resolver.link.disconnect(connection, reason);
         }
     }
 
@@ -176,8 +172,8 @@ final class ServiceStream {
         LOG.warn("service {}: {}; reopening the event stream", service, reason);
         endStream();
         int number = streamNumber;
-        long boundMs = options.maxBackoff().toMillis();
-        vertx.setTimer(boundMs / 2 + ThreadLocalRandom.current().nextLong(boundMs) / 2 + 1, timer -> {
+        long boundMs = resolver.options.maxBackoff().toMillis();
+        resolver.vertx.setTimer(boundMs / 2 + ThreadLocalRandom.current().nextLong(boundMs) / 2 + 1, timer -> {
             if (number == streamNumber) {
                 open(connection);
             }
@@ -196,7 +192,7 @@ final class ServiceStream {
         if (event.equals("endpoints")) {
             list.received(data);
             hasList = true;
-            link.resetBackoff();
+            resolver.link.resetBackoff();
         }
     }
 }

@@ -7,6 +7,7 @@ import io.vertx.core.net.endpoint.ServerEndpoint;
 import io.vertx.core.net.endpoint.ServerSelector;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
@@ -63,13 +64,11 @@ public final class SkipFailedServers implements LoadBalancer {
 
     @Override
     public ServerSelector selector(List<? extends ServerEndpoint> servers) {
-        List<Server<?>> states = servers.stream()
-                .<Server<?>>map(server -> (Server<?>) server.metrics())
-                .toList();
-        for (int i = 0; i < states.size(); i++) {
-            if (servers.get(i).unwrap() instanceof ServiceEndpoint endpoint) {
-                states.get(i).endpoint = endpoint;
-            }
+        List<Server<?>> states = new ArrayList<>();
+        for (ServerEndpoint server : servers) {
+            Server<?> state = (Server<?>) server.metrics();
+            state.endpoint = server.unwrap() instanceof ServiceEndpoint endpoint ? endpoint : null;
+            states.add(state);
         }
         ServerSelector chosen =
                 base.selector(servers.stream().map(SkipFailedServers::baseView).toList());
