@@ -4,6 +4,8 @@ import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.Membership;
 import dev.rollcall.raft.core.Message;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Set;
 
 /**
  * Binary codec for peer messages. All numbers are big-endian:
@@ -60,11 +62,9 @@ public final class MessageCodec {
             size += chunk.data().length;
         } else if (message instanceof Message.SnapshotOffer offer) {
             Membership members = offer.snapshot().membership();
-            size += 3 * Integer.BYTES
-                    + (members.voters().size()
-                                    + members.outgoing().size()
-                                    + members.learners().size())
-                            * (long) Long.BYTES;
+            for (Set<Long> ids : List.of(members.voters(), members.outgoing(), members.learners())) {
+                size += Integer.BYTES + (long) ids.size() * Long.BYTES;
+            }
         }
         if (size > MAX_BYTES) {
             throw new IllegalArgumentException("message has " + size + " bytes, the maximum is " + MAX_BYTES);

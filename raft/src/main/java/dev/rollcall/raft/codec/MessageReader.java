@@ -42,50 +42,37 @@ final class MessageReader {
         byte type = in.get();
         long from = in.getLong();
         long to = in.getLong();
-        long term = nonNegative("term");
+        long term = term();
         return switch (type) {
             case MessageType.PRE_VOTE_REQUEST ->
-                new Message.PreVoteRequest(
-                        from,
-                        to,
-                        term,
-                        in.getLong(),
-                        nonNegative("index"),
-                        nonNegative("term"),
-                        nonNegative("index"),
-                        nonNegative("term"));
+                new Message.PreVoteRequest(from, to, term, in.getLong(), index(), term(), index(), term());
             case MessageType.PRE_VOTE_RESPONSE ->
-                new Message.PreVoteResponse(
-                        from, to, term, in.getLong(), flag(), nonNegative("index"), nonNegative("term"));
-            case MessageType.VOTE_REQUEST ->
-                new Message.VoteRequest(from, to, term, nonNegative("index"), nonNegative("term"), flag());
+                new Message.PreVoteResponse(from, to, term, in.getLong(), flag(), index(), term());
+            case MessageType.VOTE_REQUEST -> new Message.VoteRequest(from, to, term, index(), term(), flag());
             case MessageType.VOTE_RESPONSE -> new Message.VoteResponse(from, to, term, flag());
             case MessageType.APPEND_REQUEST -> append(from, to, term);
             case MessageType.APPEND_RESPONSE ->
-                new Message.AppendResponse(
-                        from, to, term, flag(), nonNegative("index"), nonNegative("index"), nonNegative("term"));
+                new Message.AppendResponse(from, to, term, flag(), index(), index(), term());
             case MessageType.HEARTBEAT_REQUEST ->
-                new Message.HeartbeatRequest(from, to, term, nonNegative("index"), nonNegative("round"));
+                new Message.HeartbeatRequest(from, to, term, index(), nonNegative("round"));
             case MessageType.HEARTBEAT_RESPONSE -> new Message.HeartbeatResponse(from, to, term, nonNegative("round"));
             case MessageType.TIMEOUT_NOW -> new Message.TimeoutNow(from, to, term);
             case MessageType.READ_INDEX_REQUEST -> new Message.ReadIndexRequest(from, to, term, in.getLong());
             case MessageType.READ_INDEX_RESPONSE ->
-                new Message.ReadIndexResponse(from, to, term, in.getLong(), nonNegative("index"));
+                new Message.ReadIndexResponse(from, to, term, in.getLong(), index());
             case MessageType.SNAPSHOT_OFFER -> new Message.SnapshotOffer(from, to, term, snapshot(term));
             case MessageType.SNAPSHOT_CHUNK ->
-                new Message.SnapshotChunk(
-                        from, to, term, nonNegative("index"), in.getLong(), nonNegative("offset"), bytes("chunk"));
+                new Message.SnapshotChunk(from, to, term, index(), in.getLong(), nonNegative("offset"), bytes("chunk"));
             case MessageType.SNAPSHOT_RESPONSE ->
-                new Message.SnapshotResponse(
-                        from, to, term, nonNegative("index"), in.getLong(), nonNegative("offset"), flag());
-            case MessageType.COMMIT_NOTICE -> new Message.CommitNotice(from, to, term, nonNegative("index"));
+                new Message.SnapshotResponse(from, to, term, index(), in.getLong(), nonNegative("offset"), flag());
+            case MessageType.COMMIT_NOTICE -> new Message.CommitNotice(from, to, term, index());
             default -> throw new CodecException("unknown message type " + type);
         };
     }
 
     private SnapshotMeta snapshot(long messageTerm) throws CodecException {
-        long index = nonNegative("index");
-        long term = nonNegative("term");
+        long index = index();
+        long term = term();
         long size = nonNegative("size");
         long checksum = in.getLong();
         if (index == 0 || term > messageTerm) {
@@ -130,9 +117,9 @@ final class MessageReader {
     }
 
     private Message append(long from, long to, long term) throws CodecException {
-        long prevIndex = nonNegative("index");
-        long prevTerm = nonNegative("term");
-        long commit = nonNegative("index");
+        long prevIndex = index();
+        long prevTerm = term();
+        long commit = index();
         int count = in.getInt();
         // Each entry has at least a header. This check rejects impossible counts before memory is allocated.
         if (count < 0 || count > in.remaining() / MessageWriter.ENTRY_HEADER_BYTES) {
@@ -144,7 +131,7 @@ final class MessageReader {
         List<Entry> entries = new ArrayList<>(count);
         long lastTerm = prevTerm;
         for (int i = 0; i < count; i++) {
-            Entry entry = entry(prevIndex + 1 + i);
+            Entry entry = new Entry(prevIndex + 1 + i, term(), kind(in.get()), bytes("entry"));
             if (entry.term() < lastTerm || entry.term() > term) {
                 throw new CodecException(
                         "entry of term " + entry.term() + " after term " + lastTerm + " in a message of term " + term);
@@ -155,12 +142,6 @@ final class MessageReader {
         return new Message.AppendRequest(from, to, term, prevIndex, prevTerm, commit, List.copyOf(entries));
     }
 
-    private Entry entry(long index) throws CodecException {
-        long term = nonNegative("term");
-        byte kind = in.get();
-        return new Entry(index, term, kind(kind), bytes("entry"));
-    }
-
     private static EntryKind kind(byte code) throws CodecException {
         for (EntryKind kind : EntryKind.values()) {
             if (kind.code() == code) {
@@ -168,6 +149,14 @@ final class MessageReader {
             }
         }
         throw new CodecException("unknown entry kind " + code);
+    }
+
+    private long index() throws CodecException {
+        return nonNegative("index");
+    }
+
+    private long term() throws CodecException {
+        return nonNegative("term");
     }
 
     private long nonNegative(String what) throws CodecException {

@@ -27,13 +27,11 @@ final class MessageWriter {
             out.putLong(m.round()).putLong(m.lastIndex()).putLong(m.lastTerm());
             out.putLong(m.commit()).putLong(m.commitTerm());
         } else if (message instanceof Message.PreVoteResponse m) {
-            header(MessageType.PRE_VOTE_RESPONSE, m);
-            out.putLong(m.round());
+            header(MessageType.PRE_VOTE_RESPONSE, m).putLong(m.round());
             flag(m.granted());
             out.putLong(m.commit()).putLong(m.commitTerm());
         } else if (message instanceof Message.VoteRequest m) {
-            header(MessageType.VOTE_REQUEST, m);
-            out.putLong(m.lastIndex()).putLong(m.lastTerm());
+            header(MessageType.VOTE_REQUEST, m).putLong(m.lastIndex()).putLong(m.lastTerm());
             flag(m.transfer());
         } else if (message instanceof Message.VoteResponse m) {
             header(MessageType.VOTE_RESPONSE, m);
@@ -45,22 +43,17 @@ final class MessageWriter {
             flag(m.rejected());
             out.putLong(m.index()).putLong(m.hintIndex()).putLong(m.hintTerm());
         } else if (message instanceof Message.HeartbeatRequest m) {
-            header(MessageType.HEARTBEAT_REQUEST, m);
-            out.putLong(m.commit()).putLong(m.round());
+            header(MessageType.HEARTBEAT_REQUEST, m).putLong(m.commit()).putLong(m.round());
         } else if (message instanceof Message.CommitNotice m) {
-            header(MessageType.COMMIT_NOTICE, m);
-            out.putLong(m.commit());
+            header(MessageType.COMMIT_NOTICE, m).putLong(m.commit());
         } else if (message instanceof Message.HeartbeatResponse m) {
-            header(MessageType.HEARTBEAT_RESPONSE, m);
-            out.putLong(m.round());
+            header(MessageType.HEARTBEAT_RESPONSE, m).putLong(m.round());
         } else if (message instanceof Message.TimeoutNow m) {
             header(MessageType.TIMEOUT_NOW, m);
         } else if (message instanceof Message.ReadIndexRequest m) {
-            header(MessageType.READ_INDEX_REQUEST, m);
-            out.putLong(m.id());
+            header(MessageType.READ_INDEX_REQUEST, m).putLong(m.id());
         } else if (message instanceof Message.ReadIndexResponse m) {
-            header(MessageType.READ_INDEX_RESPONSE, m);
-            out.putLong(m.id()).putLong(m.index());
+            header(MessageType.READ_INDEX_RESPONSE, m).putLong(m.id()).putLong(m.index());
         } else if (message instanceof Message.SnapshotOffer m) {
             header(MessageType.SNAPSHOT_OFFER, m);
             snapshot(m.snapshot());
@@ -102,12 +95,9 @@ final class MessageWriter {
         }
     }
 
-    private void header(byte type, Message m) {
-        out.put(MessageCodec.VERSION)
-                .put(type)
-                .putLong(m.from())
-                .putLong(m.to())
-                .putLong(m.term());
+    private ByteBuffer header(byte type, Message m) {
+        out.put(MessageCodec.VERSION).put(type);
+        return out.putLong(m.from()).putLong(m.to()).putLong(m.term());
     }
 
     private void flag(boolean value) {

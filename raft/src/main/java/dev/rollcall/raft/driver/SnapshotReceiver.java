@@ -111,14 +111,9 @@ final class SnapshotReceiver {
 
     private void respond(SnapshotMeta snapshot, boolean damaged) {
         if (leader != self && raft.softState().leader() == leader) {
+            long term = raft.softState().term();
             raft.send(new Message.SnapshotResponse(
-                    self,
-                    leader,
-                    raft.softState().term(),
-                    snapshot.index(),
-                    snapshot.checksum(),
-                    durableBytes,
-                    damaged));
+                    self, leader, term, snapshot.index(), snapshot.checksum(), durableBytes, damaged));
         }
     }
 }
