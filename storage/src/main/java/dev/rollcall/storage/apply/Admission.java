@@ -4,6 +4,7 @@ import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
+import dev.rollcall.storage.mvcc.Reject;
 import java.util.List;
 
 /**
@@ -14,25 +15,19 @@ import java.util.List;
 record Admission(AlarmTable alarms) {
     /** Checks any command except alarms and published member attributes. */
     void checkChange() {
-        if (alarms.raised(AlarmType.CORRUPT)) {
-            throw EtcdError.CORRUPT.exception();
-        }
+        Reject.when(alarms.raised(AlarmType.CORRUPT), EtcdError.CORRUPT);
     }
 
     /** Checks a put or a lease grant. */
     void checkAddition() {
         checkChange();
-        if (alarms.raised(AlarmType.NOSPACE)) {
-            throw EtcdError.NO_SPACE.exception();
-        }
+        Reject.when(alarms.raised(AlarmType.NOSPACE), EtcdError.NO_SPACE);
     }
 
     /** Checks a transaction, which counts as an addition if any of its branches contains a put. */
     void checkTxn(TxnRequest request) {
         checkChange();
-        if (alarms.raised(AlarmType.NOSPACE) && puts(request)) {
-            throw EtcdError.NO_SPACE.exception();
-        }
+        Reject.when(alarms.raised(AlarmType.NOSPACE) && puts(request), EtcdError.NO_SPACE);
     }
 
     private static boolean puts(TxnRequest request) {

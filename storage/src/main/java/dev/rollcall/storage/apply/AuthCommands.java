@@ -23,6 +23,7 @@ import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.auth.TokenGrant;
 import dev.rollcall.storage.auth.UserTokens;
+import dev.rollcall.storage.mvcc.Reject;
 import dev.rollcall.storage.row.AuthRow;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -69,13 +70,9 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
 
     private void authenticate(TokenGrant grant, long index) {
         AuthState state = table.state();
-        if (!state.enabled()) {
-            throw EtcdError.AUTH_NOT_ENABLED.exception();
-        }
+        Reject.unless(state.enabled(), EtcdError.AUTH_NOT_ENABLED);
         User user = state.user(grant.user());
-        if (user == null || user.getOptions().getNoPassword()) {
-            throw EtcdError.AUTH_FAILED.exception();
-        }
+        Reject.when(user == null || user.getOptions().getNoPassword(), EtcdError.AUTH_FAILED);
         table.listener().loggedIn(grant, index);
     }
 
@@ -83,13 +80,8 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
     private void enable() {
         AuthState state = table.state();
         if (!state.enabled()) {
-            User root = state.user(ROOT);
-            if (root == null) {
-                throw EtcdError.ROOT_USER_NOT_EXIST.exception();
-            }
-            if (!root.getRolesList().contains(ROOT)) {
-                throw EtcdError.ROOT_ROLE_NOT_EXIST.exception();
-            }
+            User root = Reject.ifAbsent(state.user(ROOT), EtcdError.ROOT_USER_NOT_EXIST);
+            Reject.unless(root.getRolesList().contains(ROOT), EtcdError.ROOT_ROLE_NOT_EXIST);
             AuthState enabled = state.withEnabled(true);
             pending.auth(AuthTable.settings(enabled));
             table.set(enabled);
@@ -103,18 +95,10 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
     }
 
     private void addUser(AuthUserAddRequest request) {
-        if (request.getName().isEmpty()) {
-            throw EtcdError.USER_EMPTY.exception();
-        }
-        if (request.getName().length() > Principal.NAME_MAX) {
-            throw EtcdError.REQUEST_TOO_LARGE.exception();
-        }
-        if (table.state().user(request.getName()) != null) {
-            throw EtcdError.USER_EXISTS.exception();
-        }
-        User.Builder user = User.newBuilder()
-                .setName(ByteString.copyFromUtf8(request.getName()))
-                .setOptions(request.getOptions());
+        Reject.when(request.getName().isEmpty(), EtcdError.USER_EMPTY);
+        Reject.when(request.getName().length() > Principal.NAME_MAX, EtcdError.REQUEST_TOO_LARGE);
+        Reject.when(table.state().user(request.getName()) != null, EtcdError.USER_EXISTS);
+        User.Builder user = User.newBuilder().setName(request.getNameBytes()).setOptions(request.getOptions());
         if (!request.getOptions().getNoPassword()) {
             user.setPassword(request.getHashedPasswordBytes());
         }
@@ -122,9 +106,7 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
     }
 
     private void deleteUser(AuthUserDeleteRequest request) {
-        if (table.state().enabled() && request.getName().equals(ROOT)) {
-            throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
-        }
+        Reject.when(table.state().enabled() && request.getName().equals(ROOT), EtcdError.INVALID_AUTH_MANAGEMENT);
         String name = existingUser(request.getName()).getName().toStringUtf8();
         pending.auth(new AuthRow(AuthRow.Kind.USER, name, null));
         change(table.state().withUsers(users -> users.remove(name)));
@@ -157,13 +139,9 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
 
     private void revokeRole(AuthUserRevokeRoleRequest request) {
         boolean ofRoot = request.getName().equals(ROOT) && request.getRole().equals(ROOT);
-        if (table.state().enabled() && ofRoot) {
-            throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
-        }
+        Reject.when(table.state().enabled() && ofRoot, EtcdError.INVALID_AUTH_MANAGEMENT);
         User user = existingUser(request.getName());
-        if (!user.getRolesList().contains(request.getRole())) {
-            throw EtcdError.ROLE_NOT_GRANTED.exception();
-        }
+        Reject.unless(user.getRolesList().contains(request.getRole()), EtcdError.ROLE_NOT_GRANTED);
         change(without(user, request.getRole()));
     }
 
@@ -174,22 +152,14 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
     }
 
     private void addRole(AuthRoleAddRequest request) {
-        if (request.getName().isEmpty()) {
-            throw EtcdError.ROLE_EMPTY.exception();
-        }
-        if (table.state().roles().containsKey(request.getName())) {
-            throw EtcdError.ROLE_EXISTS.exception();
-        }
-        change(Role.newBuilder()
-                .setName(ByteString.copyFromUtf8(request.getName()))
-                .build());
+        Reject.when(request.getName().isEmpty(), EtcdError.ROLE_EMPTY);
+        Reject.when(table.state().roles().containsKey(request.getName()), EtcdError.ROLE_EXISTS);
+        change(Role.newBuilder().setName(request.getNameBytes()).build());
     }
 
     private void deleteRole(AuthRoleDeleteRequest request) {
         String name = request.getRole();
-        if (table.state().enabled() && name.equals(ROOT)) {
-            throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
-        }
+        Reject.when(table.state().enabled() && name.equals(ROOT), EtcdError.INVALID_AUTH_MANAGEMENT);
         existingRole(name);
         pending.auth(new AuthRow(AuthRow.Kind.ROLE, name, null));
         List<User> holders = table.state().users().values().stream()
@@ -200,9 +170,7 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
     }
 
     private void grantPermission(AuthRoleGrantPermissionRequest request) {
-        if (!request.hasPerm()) {
-            throw EtcdError.PERMISSION_NOT_GIVEN.exception();
-        }
+        Reject.unless(request.hasPerm(), EtcdError.PERMISSION_NOT_GIVEN);
         Permission granted = request.getPerm();
         if (!AuthState.isValidPermission(granted.getKey(), granted.getRangeEnd())) {
             throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
@@ -227,12 +195,10 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
     /** Tokens create no auth revision, which would end all JSON Web Tokens. */
     private void createToken(AccessToken token) {
         User user = existingUser(token.getUser());
-        List<AccessToken> before = UserTokens.of(user);
-        List<AccessToken> kept = before.stream()
-                .filter(other -> other.getExpiresMs() == 0 || other.getExpiresMs() > token.getCreatedMs())
-                .toList();
-        int all = table.state().tokens().size() - before.size() + kept.size();
-        if (kept.size() >= USER_TOKENS_MAX || all >= TOKENS_MAX) {
+        List<AccessToken> kept = UserTokens.of(user);
+        int ofOthers = table.state().tokens().size() - kept.size();
+        kept.removeIf(other -> other.getExpiresMs() != 0 && other.getExpiresMs() <= token.getCreatedMs());
+        if (kept.size() >= USER_TOKENS_MAX || ofOthers + kept.size() >= TOKENS_MAX) {
             throw new EtcdException(
                     EtcdError.USER_NOT_FOUND.code(),
                     "rollcall: too many tokens (limit " + USER_TOKENS_MAX + " for a user, " + TOKENS_MAX
@@ -241,9 +207,8 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
         if (table.state().tokens().containsKey(token.getId())) {
             throw new EtcdException(EtcdError.USER_NOT_FOUND.code(), "rollcall: the id of the token exists: try again");
         }
-        List<AccessToken> after = new ArrayList<>(kept);
-        after.add(token);
-        table.set(put(table.state(), List.of(UserTokens.with(user, after))));
+        kept.add(token);
+        table.set(put(table.state(), List.of(UserTokens.with(user, kept))));
     }
 
     private void revokeToken(String id) {
@@ -252,9 +217,8 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
             throw AuthState.tokenNotFound();
         }
         User user = existingUser(token.getUser());
-        List<AccessToken> rest = UserTokens.of(user).stream()
-                .filter(other -> !other.equals(token))
-                .toList();
+        List<AccessToken> rest = UserTokens.of(user);
+        rest.removeIf(token::equals);
         table.set(put(table.state(), List.of(UserTokens.with(user, rest))));
     }
 
@@ -270,19 +234,11 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
     }
 
     private User existingUser(String name) {
-        User user = table.state().user(name);
-        if (user == null) {
-            throw EtcdError.USER_NOT_FOUND.exception();
-        }
-        return user;
+        return Reject.ifAbsent(table.state().user(name), EtcdError.USER_NOT_FOUND);
     }
 
     private Role existingRole(String name) {
-        Role role = table.state().roles().get(name);
-        if (role == null) {
-            throw EtcdError.ROLE_NOT_FOUND.exception();
-        }
-        return role;
+        return Reject.ifAbsent(table.state().roles().get(name), EtcdError.ROLE_NOT_FOUND);
     }
 
     private void change(User user) {

@@ -39,10 +39,9 @@ final class IndexGuard {
             }
         });
         long leaseBytes = (long) image.leases().size() * LeaseTable.LEASE_BYTES + leasedKeys * LeaseTable.KEY_BYTES;
+        boolean large = loadedBytes + leaseBytes > CHECK_INTERVAL_BYTES;
         // The estimates for leases are upper bounds, which must not refuse a store that fits.
-        if (full
-                || (loadedBytes + leaseBytes > CHECK_INTERVAL_BYTES
-                        && !limits.hasFreeHeap().test(leaseBytes * 2 / 3))) {
+        if (full || (large && !limits.hasFreeHeap().test(leaseBytes * 2 / 3))) {
             throw new IndexTooLargeException(loadedBytes + leaseBytes);
         }
     }

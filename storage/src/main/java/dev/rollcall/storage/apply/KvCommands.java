@@ -10,6 +10,7 @@ import dev.rollcall.storage.api.PutResponse;
 import dev.rollcall.storage.lease.LeaseTable;
 import dev.rollcall.storage.mvcc.KeyInterval;
 import dev.rollcall.storage.mvcc.KvWriter;
+import dev.rollcall.storage.mvcc.Reject;
 import java.util.List;
 
 /**
@@ -29,16 +30,12 @@ record KvCommands(KvWriter writer, LeaseTable leases, int maxChanges) {
     }
 
     private void checkLease(PutRequest request) {
-        if (request.getLease() != 0 && !leases.contains(request.getLease())) {
-            throw EtcdError.LEASE_NOT_FOUND.exception();
-        }
+        Reject.when(request.getLease() != 0 && !leases.contains(request.getLease()), EtcdError.LEASE_NOT_FOUND);
     }
 
     private void checkPrevious(PutRequest request) {
         boolean needsPrevious = request.getIgnoreValue() || request.getIgnoreLease();
-        if (needsPrevious && !writer.contains(request.getKey().toByteArray())) {
-            throw EtcdError.KEY_NOT_FOUND.exception();
-        }
+        Reject.when(needsPrevious && !writer.contains(request.getKey().toByteArray()), EtcdError.KEY_NOT_FOUND);
     }
 
     PutResponse.Builder put(PutRequest request, ResponseReservation budget) {
@@ -70,9 +67,7 @@ record KvCommands(KvWriter writer, LeaseTable leases, int maxChanges) {
 
     /** Rejects more changes than fit in one revision. */
     void checkCount(long count) {
-        if (count > maxChanges) {
-            throw EtcdError.REQUEST_TOO_LARGE.exception();
-        }
+        Reject.when(count > maxChanges, EtcdError.REQUEST_TOO_LARGE);
     }
 
     DeleteRangeResponse.Builder delete(DeleteRangeRequest request, ResponseReservation budget) {
@@ -90,7 +85,7 @@ record KvCommands(KvWriter writer, LeaseTable leases, int maxChanges) {
         return response.setDeleted(keys.size());
     }
 
-    private static KeyInterval range(DeleteRangeRequest request) {
+    static KeyInterval range(DeleteRangeRequest request) {
         return KeyInterval.of(request.getKey(), request.getRangeEnd());
     }
 }

@@ -8,6 +8,7 @@ import dev.rollcall.storage.lease.LeaseTable;
 import dev.rollcall.storage.lease.LeaseView;
 import dev.rollcall.storage.lease.Lessor;
 import dev.rollcall.storage.mvcc.KvWriter;
+import dev.rollcall.storage.mvcc.Reject;
 import dev.rollcall.storage.row.LeaseRow;
 
 /**
@@ -16,13 +17,9 @@ import dev.rollcall.storage.row.LeaseRow;
  */
 record LeaseCommands(LeaseTable table, Lessor lessor, KvWriter writer, PendingBatch pending, int maxChanges) {
     LeaseGrantResponse grant(LeaseGrantRequest request, long index) {
-        if (request.getID() == 0) {
-            throw EtcdError.LEASE_NOT_FOUND.exception();
-        }
+        Reject.when(request.getID() == 0, EtcdError.LEASE_NOT_FOUND);
         RequestChecks.leaseGrant(request);
-        if (table.contains(request.getID())) {
-            throw EtcdError.LEASE_EXISTS.exception();
-        }
+        Reject.when(table.contains(request.getID()), EtcdError.LEASE_EXISTS);
         LeaseRow row = new LeaseRow(request.getID(), request.getTTL(), index);
         table.grant(row);
         pending.granted(row);
@@ -35,10 +32,7 @@ record LeaseCommands(LeaseTable table, Lessor lessor, KvWriter writer, PendingBa
     }
 
     void revoke(long leaseId) {
-        LeaseView lease = table.view(leaseId);
-        if (lease == null) {
-            throw EtcdError.LEASE_NOT_FOUND.exception();
-        }
+        LeaseView lease = Reject.ifAbsent(table.view(leaseId), EtcdError.LEASE_NOT_FOUND);
         int changes = 0;
         writer.operations().request(lease.keys().size());
         for (byte[] key : lease.keys()) {
@@ -62,9 +56,7 @@ record LeaseCommands(LeaseTable table, Lessor lessor, KvWriter writer, PendingBa
      * expire leases, because only it has counted their time.
      */
     void expire(LeaseExpiry expiry, long proposedTerm, long entryTerm) {
-        if (proposedTerm != entryTerm) {
-            throw EtcdError.LEADER_CHANGED.exception();
-        }
+        Reject.when(proposedTerm != entryTerm, EtcdError.LEADER_CHANGED);
         for (LeaseExpiry.Item item : expiry.leases()) {
             LeaseRow row = table.get(item.leaseId());
             if (row != null && row.grantIndex() == item.grantIndex()) {

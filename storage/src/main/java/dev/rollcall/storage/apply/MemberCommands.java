@@ -16,6 +16,7 @@ import dev.rollcall.storage.api.MemberUpdateResponse;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.member.MemberTable;
+import dev.rollcall.storage.mvcc.Reject;
 import java.util.List;
 
 /** Applies changes to the member table. They create no revision. Owned by the apply thread. */
@@ -33,12 +34,8 @@ record MemberCommands(MemberTable table, PendingBatch pending) {
     /** Sets a member's name and client URLs. A member cannot publish other attributes. */
     Member publish(Member published) {
         MemberRow known = existing(published.getID());
-        put(new MemberRow(
-                known.id(),
-                published.getName(),
-                known.role(),
-                known.peerUrls(),
-                List.copyOf(published.getClientURLsList())));
+        List<String> clientUrls = List.copyOf(published.getClientURLsList());
+        put(new MemberRow(known.id(), published.getName(), known.role(), known.peerUrls(), clientUrls));
         return published;
     }
 
@@ -66,9 +63,7 @@ record MemberCommands(MemberTable table, PendingBatch pending) {
     }
 
     private MemberAddResponse add(Member added, Membership next) {
-        if (table.get(added.getID()) != null || table.wasRemoved(added.getID())) {
-            throw EtcdError.MEMBER_EXISTS.exception();
-        }
+        Reject.when(table.get(added.getID()) != null || table.wasRemoved(added.getID()), EtcdError.MEMBER_EXISTS);
         checkUrlsUnused(added.getPeerURLsList(), added.getID());
         MemberRole role = added.getIsLearner() ? MemberRole.LEARNER : MemberRole.VOTER;
         MemberRow row = new MemberRow(added.getID(), "", role, List.copyOf(added.getPeerURLsList()), List.of());
@@ -81,9 +76,7 @@ record MemberCommands(MemberTable table, PendingBatch pending) {
     }
 
     private MemberPromoteResponse promote(MemberPromoteRequest request, Membership next) {
-        if (existing(request.getID()).role() != MemberRole.LEARNER) {
-            throw EtcdError.NOT_LEARNER.exception();
-        }
+        Reject.when(existing(request.getID()).role() != MemberRole.LEARNER, EtcdError.NOT_LEARNER);
         assign(next);
         return MemberPromoteResponse.newBuilder()
                 .addAllMembers(table.messages())
@@ -97,16 +90,10 @@ record MemberCommands(MemberTable table, PendingBatch pending) {
     }
 
     private MemberRow existing(long id) {
-        MemberRow row = table.get(id);
-        if (row == null) {
-            throw EtcdError.MEMBER_NOT_FOUND.exception();
-        }
-        return row;
+        return Reject.ifAbsent(table.get(id), EtcdError.MEMBER_NOT_FOUND);
     }
 
     private void checkUrlsUnused(List<String> peerUrls, long id) {
-        if (table.ownerOf(peerUrls, id) != null) {
-            throw EtcdError.PEER_URL_EXISTS.exception();
-        }
+        Reject.when(table.ownerOf(peerUrls, id) != null, EtcdError.PEER_URL_EXISTS);
     }
 }

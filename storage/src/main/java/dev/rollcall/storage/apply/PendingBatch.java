@@ -88,7 +88,7 @@ final class PendingBatch implements RowChangeListener {
                 new StateBatch.Changes<>(List.copyOf(rows), longs(droppedRows)),
                 new StateBatch.Changes<>(List.copyOf(leases.values()), longs(deletedLeases)),
                 new StateBatch.Alarms(List.copyOf(alarms), List.copyOf(deletedAlarms)),
-                new StateBatch.Changes<>(List.copyOf(members.values()), new long[0]),
+                List.copyOf(members.values()),
                 List.copyOf(auth.values()));
         restart(meta.applied() + 1);
         return batch;

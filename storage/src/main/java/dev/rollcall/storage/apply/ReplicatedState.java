@@ -78,7 +78,8 @@ public final class ReplicatedState {
     private volatile long applied;
     private volatile long appliedTerm;
 
-    private ReplicatedState(StateImage image, ValueLoader cold, StateLimits limits, int maxChanges) {
+    /** @param maxChanges limit for changes in one revision, which must be the same on all members */
+    ReplicatedState(StateImage image, ValueLoader cold, StateLimits limits, int maxChanges) {
         StateMeta meta = image.meta();
         applied = meta.applied();
         appliedTerm = meta.term();
@@ -109,12 +110,7 @@ public final class ReplicatedState {
 
     /** Restores the state from a state file. Entries above its {@code applied} index must be applied next. */
     public static ReplicatedState recover(StateImage image, ValueLoader cold, StateLimits limits) {
-        return recover(image, cold, limits, KvWriter.CHANGES_MAX);
-    }
-
-    /** As above, with a lower limit for changes in one revision. The limit must be the same on all members. */
-    static ReplicatedState recover(StateImage image, ValueLoader cold, StateLimits limits, int maxChanges) {
-        return new ReplicatedState(image, cold, limits, maxChanges);
+        return new ReplicatedState(image, cold, limits, KvWriter.CHANGES_MAX);
     }
 
     /**
@@ -211,63 +207,55 @@ public final class ReplicatedState {
         ByteString body = command.body();
         Principal principal = new Principal(command.principal(), command.authRevision());
         RequestAccess access = new RequestAccess(auth.state(), principal, leases);
-        switch (command.kind()) {
+        return switch (command.kind()) {
             case PUT -> {
                 PutRequest request = parse(PutRequest.parser(), body);
                 admission.checkAddition();
                 access.check(request);
                 kvCommands.check(request);
-                return kvCommands.put(request, budget).build();
+                yield kvCommands.put(request, budget).build();
             }
             case DELETE_RANGE -> {
                 DeleteRangeRequest request = DeleteRangeRequest.parseFrom(body);
                 admission.checkChange();
                 access.check(request);
                 kvCommands.checkCount(kvCommands.count(request));
-                return kvCommands.delete(request, budget).build();
+                yield kvCommands.delete(request, budget).build();
             }
             case TXN -> {
                 TxnRequest request = parse(TxnRequest.parser(), body);
                 admission.checkTxn(request);
                 access.check(request);
-                return new Transaction(request, kvCommands, writer, budget)
-                        .run()
-                        .build();
+                yield new Transaction(request, kvCommands, budget).run();
             }
             case COMPACT -> {
                 CompactionRequest request = CompactionRequest.parseFrom(body);
                 admission.checkChange();
                 compactor.schedule(request.getRevision());
-                return CompactionResponse.getDefaultInstance();
+                yield CompactionResponse.getDefaultInstance();
             }
             case LEASE_GRANT -> {
                 LeaseGrantRequest request = LeaseGrantRequest.parseFrom(body);
                 admission.checkAddition();
                 MessageLite granted = leaseCommands.grant(request, entry.index());
                 leases.setOwner(request.getID(), principal.user());
-                return granted;
+                yield granted;
             }
             case LEASE_REVOKE -> {
                 LeaseRevokeRequest request = LeaseRevokeRequest.parseFrom(body);
                 admission.checkChange();
                 access.checkLeaseWrite(request.getID());
                 leaseCommands.revoke(request.getID());
-                return LeaseRevokeResponse.getDefaultInstance();
+                yield LeaseRevokeResponse.getDefaultInstance();
             }
             case LEASE_EXPIRE -> {
                 admission.checkChange();
                 leaseCommands.expire(LeaseExpiry.decode(body.toByteArray()), command.term(), entry.term());
-                return LeaseRevokeResponse.getDefaultInstance();
+                yield LeaseRevokeResponse.getDefaultInstance();
             }
-            case ALARM -> {
-                return alarm(AlarmRequest.parseFrom(body));
-            }
-            case PUBLISH -> {
-                return memberCommands.publish(Member.parseFrom(body));
-            }
-            case MEMBER_UPDATE -> {
-                return memberCommands.update(MemberUpdateRequest.parseFrom(body));
-            }
+            case ALARM -> alarm(AlarmRequest.parseFrom(body));
+            case PUBLISH -> memberCommands.publish(Member.parseFrom(body));
+            case MEMBER_UPDATE -> memberCommands.update(MemberUpdateRequest.parseFrom(body));
             case MEMBER_ADD, MEMBER_PROMOTE, MEMBER_REMOVE ->
                 throw new IllegalStateException(command.kind() + " requires a CONFIG entry");
             default -> {
@@ -275,9 +263,9 @@ public final class ReplicatedState {
                 if (command.kind() == CommandKind.ROLE_GRANT_PERMISSION) {
                     trackUsage(AuthRoleGrantPermissionRequest.parseFrom(body).getPerm());
                 }
-                return Empty.getDefaultInstance(); // the responses to these commands have only a header
+                yield Empty.getDefaultInstance(); // the responses to these commands have only a header
             }
-        }
+        };
     }
 
     /** Parses without copying byte strings. The stored parts of a request are copied later. */

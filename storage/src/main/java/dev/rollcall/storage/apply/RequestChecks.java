@@ -9,6 +9,7 @@ import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
+import dev.rollcall.storage.mvcc.Reject;
 import java.util.List;
 
 /**
@@ -22,9 +23,7 @@ public final class RequestChecks {
     private RequestChecks() {}
 
     public static void range(RangeRequest request) {
-        if (request.getKey().isEmpty()) {
-            throw EtcdError.EMPTY_KEY.exception();
-        }
+        Reject.when(request.getKey().isEmpty(), EtcdError.EMPTY_KEY);
         if (request.getSortOrder() == RangeRequest.SortOrder.UNRECOGNIZED
                 || request.getSortTarget() == RangeRequest.SortTarget.UNRECOGNIZED) {
             throw EtcdError.INVALID_SORT_OPTION.exception();
@@ -48,21 +47,13 @@ public final class RequestChecks {
     }
 
     public static void put(PutRequest request) {
-        if (request.getKey().isEmpty()) {
-            throw EtcdError.EMPTY_KEY.exception();
-        }
-        if (request.getIgnoreValue() && !request.getValue().isEmpty()) {
-            throw EtcdError.VALUE_PROVIDED.exception();
-        }
-        if (request.getIgnoreLease() && request.getLease() != 0) {
-            throw EtcdError.LEASE_PROVIDED.exception();
-        }
+        Reject.when(request.getKey().isEmpty(), EtcdError.EMPTY_KEY);
+        Reject.when(request.getIgnoreValue() && !request.getValue().isEmpty(), EtcdError.VALUE_PROVIDED);
+        Reject.when(request.getIgnoreLease() && request.getLease() != 0, EtcdError.LEASE_PROVIDED);
     }
 
     public static void deleteRange(DeleteRangeRequest request) {
-        if (request.getKey().isEmpty()) {
-            throw EtcdError.EMPTY_KEY.exception();
-        }
+        Reject.when(request.getKey().isEmpty(), EtcdError.EMPTY_KEY);
     }
 
     /**
@@ -76,9 +67,7 @@ public final class RequestChecks {
 
     /** Checks the TTL. A TTL below the minimum is raised later, and any id is valid. */
     public static void leaseGrant(LeaseGrantRequest request) {
-        if (request.getTTL() > LEASE_TTL_MAX_SECONDS) {
-            throw EtcdError.LEASE_TTL_TOO_LARGE.exception();
-        }
+        Reject.when(request.getTTL() > LEASE_TTL_MAX_SECONDS, EtcdError.LEASE_TTL_TOO_LARGE);
     }
 
     /** Whether all operations are ranges. A nested transaction counts as a write. */
@@ -98,13 +87,9 @@ public final class RequestChecks {
 
     private static void txnForm(TxnRequest request, int budget) {
         int width = Math.max(request.getCompareCount(), Math.max(request.getSuccessCount(), request.getFailureCount()));
-        if (width > budget) {
-            throw EtcdError.TOO_MANY_OPS.exception();
-        }
+        Reject.when(width > budget, EtcdError.TOO_MANY_OPS);
         for (Compare compare : request.getCompareList()) {
-            if (compare.getKey().isEmpty()) {
-                throw EtcdError.EMPTY_KEY.exception();
-            }
+            Reject.when(compare.getKey().isEmpty(), EtcdError.EMPTY_KEY);
         }
         ops(request.getSuccessList(), budget - width);
         ops(request.getFailureList(), budget - width);

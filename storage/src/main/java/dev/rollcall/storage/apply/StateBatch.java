@@ -17,7 +17,7 @@ import java.util.List;
  * @param rows new revisions, and rows deleted by compaction
  * @param leases new, changed and revoked leases
  * @param alarms raised and cleared alarms
- * @param members new, changed and deleted members
+ * @param members new and changed members; a removed member keeps a row
  * @param auth new, changed and deleted rows of the auth store
  */
 public record StateBatch(
@@ -26,7 +26,7 @@ public record StateBatch(
         Changes<KvRow> rows,
         Changes<LeaseRow> leases,
         Alarms alarms,
-        Changes<MemberRow> members,
+        List<MemberRow> members,
         List<AuthRow> auth) {
 
     /**

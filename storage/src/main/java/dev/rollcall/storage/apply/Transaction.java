@@ -29,9 +29,9 @@ final class Transaction {
     /** All operations on keys in execution order, because the first failing check determines the client's error. */
     private final List<RequestOp> operations = new ArrayList<>();
 
-    Transaction(TxnRequest request, KvCommands commands, KvWriter writer, ResponseReservation budget) {
+    Transaction(TxnRequest request, KvCommands commands, ResponseReservation budget) {
         this.commands = commands;
-        this.writer = writer;
+        this.writer = commands.writer();
         this.budget = budget;
         this.path = choose(request);
     }
@@ -51,7 +51,7 @@ final class Transaction {
     }
 
     /** Checks and runs the transaction. */
-    TxnResponse.Builder run() {
+    TxnResponse run() {
         long changes = 0;
         for (RequestOp op : operations) {
             if (op.hasRequestPut()) {
@@ -68,7 +68,7 @@ final class Transaction {
         }
         commands.checkCount(changes);
         writer.operations().request(operations.size());
-        return run(path);
+        return run(path).build();
     }
 
     private TxnResponse.Builder run(Path on) {

@@ -5,6 +5,7 @@ import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.mvcc.KeyInterval;
 import dev.rollcall.storage.mvcc.KeyRanges;
+import dev.rollcall.storage.mvcc.Reject;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeSet;
@@ -36,9 +37,7 @@ final class TxnOverlap {
         }
 
         private void checkPut(byte[] key) {
-            if (deletes.around(key) != null || puts.contains(key)) {
-                throw EtcdError.DUPLICATE_KEY.exception();
-            }
+            Reject.when(deletes.around(key) != null || puts.contains(key), EtcdError.DUPLICATE_KEY);
         }
 
         void delete(KeyInterval range) {
@@ -48,9 +47,7 @@ final class TxnOverlap {
 
         private void checkDelete(KeyInterval range) {
             byte[] put = puts.ceiling(range.from());
-            if (put != null && range.contains(put)) {
-                throw EtcdError.DUPLICATE_KEY.exception();
-            }
+            Reject.when(put != null && range.contains(put), EtcdError.DUPLICATE_KEY);
         }
 
         /**
@@ -76,9 +73,7 @@ final class TxnOverlap {
             switch (op.getRequestCase()) {
                 case REQUEST_PUT -> all.put(op.getRequestPut().getKey().toByteArray());
                 case REQUEST_DELETE_RANGE -> {
-                    KeyInterval range = KeyInterval.of(
-                            op.getRequestDeleteRange().getKey(),
-                            op.getRequestDeleteRange().getRangeEnd());
+                    KeyInterval range = KvCommands.range(op.getRequestDeleteRange());
                     if (!range.isEmpty()) {
                         all.delete(range);
                     }

@@ -9,6 +9,7 @@ import dev.rollcall.storage.api.Role;
 import dev.rollcall.storage.api.User;
 import dev.rollcall.storage.mvcc.KeyInterval;
 import dev.rollcall.storage.mvcc.KeyRanges;
+import dev.rollcall.storage.mvcc.Reject;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -83,9 +84,7 @@ public final class AuthState {
 
     /** Checks that the request is authenticated. */
     public void checkUser(Principal principal) {
-        if (enabled && principal.isAnonymous()) {
-            throw EtcdError.USER_EMPTY.exception();
-        }
+        Reject.when(enabled && principal.isAnonymous(), EtcdError.USER_EMPTY);
     }
 
     /** Checks that the user has the role {@code root}. */
@@ -94,13 +93,8 @@ public final class AuthState {
             return;
         }
         checkUser(principal);
-        User user = users.get(principal.user());
-        if (user == null) {
-            throw EtcdError.USER_NOT_FOUND.exception();
-        }
-        if (!user.getRolesList().contains(ROOT)) {
-            throw EtcdError.PERMISSION_DENIED.exception();
-        }
+        User user = Reject.ifAbsent(users.get(principal.user()), EtcdError.USER_NOT_FOUND);
+        Reject.unless(user.getRolesList().contains(ROOT), EtcdError.PERMISSION_DENIED);
         checkVia(principal, granted -> false);
     }
 
@@ -135,9 +129,7 @@ public final class AuthState {
 
     private void check(Principal principal, Predicate<Permissions> suffice) {
         if (enabled) {
-            if (!isRoot(principal) && !suffice.test(permissions(principal))) {
-                throw EtcdError.PERMISSION_DENIED.exception();
-            }
+            Reject.when(!isRoot(principal) && !suffice.test(permissions(principal)), EtcdError.PERMISSION_DENIED);
             checkVia(principal, suffice);
         }
     }
@@ -188,13 +180,8 @@ public final class AuthState {
     /** Checks the identity, and returns whether the user has the role {@code root}. */
     private boolean isRoot(Principal principal) {
         checkUser(principal);
-        if (principal.revision() < revision) {
-            throw EtcdError.AUTH_OLD_REVISION.exception();
-        }
-        User user = users.get(principal.user());
-        if (user == null) {
-            throw EtcdError.PERMISSION_DENIED.exception();
-        }
+        Reject.when(principal.revision() < revision, EtcdError.AUTH_OLD_REVISION);
+        User user = Reject.ifAbsent(users.get(principal.user()), EtcdError.PERMISSION_DENIED);
         return user.getRolesList().contains(ROOT);
     }
 

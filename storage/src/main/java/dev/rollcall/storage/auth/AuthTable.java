@@ -6,7 +6,6 @@ import dev.rollcall.storage.api.Role;
 import dev.rollcall.storage.api.User;
 import dev.rollcall.storage.row.AuthRow;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -46,19 +45,6 @@ public final class AuthTable {
         set(next.state);
     }
 
-    /** All rows of the state file. */
-    public List<AuthRow> rows() {
-        AuthState now = state;
-        if (now == AuthState.EMPTY) {
-            return List.of();
-        }
-        List<AuthRow> rows = new ArrayList<>();
-        rows.add(settings(now));
-        now.users().values().forEach(user -> rows.add(row(user)));
-        now.roles().values().forEach(role -> rows.add(row(role)));
-        return rows;
-    }
-
     public static AuthRow settings(AuthState state) {
         ByteBuffer data = ByteBuffer.allocate(1 + Long.BYTES)
                 .put((byte) (state.enabled() ? 1 : 0))
@@ -81,10 +67,6 @@ public final class AuthTable {
      * @throws IllegalArgumentException if a row cannot be decoded
      */
     public void restore(List<AuthRow> rows) {
-        if (rows.isEmpty()) {
-            state = AuthState.EMPTY;
-            return;
-        }
         boolean enabled = false;
         long revision = AuthState.EMPTY.revision();
         SortedMap<String, User> users = new TreeMap<>();

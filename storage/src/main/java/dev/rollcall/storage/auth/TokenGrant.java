@@ -1,8 +1,6 @@
 package dev.rollcall.storage.auth;
 
 import com.google.protobuf.ByteString;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 
 /**
  * Body of a login in the log.
@@ -22,11 +20,7 @@ public record TokenGrant(String user, ByteString hash) {
 
     /** The hash, followed by the name of the user. */
     public byte[] encode() {
-        byte[] name = user.getBytes(StandardCharsets.UTF_8);
-        return ByteBuffer.allocate(HASH_BYTES + name.length)
-                .put(hash.toByteArray())
-                .put(name)
-                .array();
+        return hash.concat(ByteString.copyFromUtf8(user)).toByteArray();
     }
 
     /** @throws IllegalArgumentException if the body is truncated */

@@ -14,6 +14,7 @@ public final class UserTokens {
 
     private UserTokens() {}
 
+    /** Returns a new list, which the caller may modify. */
     public static List<AccessToken> of(User user) {
         List<AccessToken> tokens = new ArrayList<>();
         for (ByteString encoded : user.getUnknownFields().getField(FIELD).getLengthDelimitedList()) {
@@ -30,10 +31,7 @@ public final class UserTokens {
     public static User with(User user, List<AccessToken> tokens) {
         UnknownFieldSet.Field.Builder field = UnknownFieldSet.Field.newBuilder();
         tokens.forEach(token -> field.addLengthDelimited(token.toByteString()));
-        return user.toBuilder()
-                .setUnknownFields(UnknownFieldSet.newBuilder()
-                        .addField(FIELD, field.build())
-                        .build())
-                .build();
+        UnknownFieldSet.Builder fields = UnknownFieldSet.newBuilder().addField(FIELD, field.build());
+        return user.toBuilder().setUnknownFields(fields.build()).build();
     }
 }

@@ -207,11 +207,10 @@ final class SmallBuckets {
     private void readAlarms() throws IOException {
         file.forEach("alarm", (key, value) -> {
             AlarmMember alarm = parse(AlarmMember.parser(), key, "an alarm");
+            String advice =
+                    alarm.getAlarm() == AlarmType.CORRUPT ? ": make sure that the snapshot is of another member" : "";
             warnings.add("the alarm " + alarm.getAlarm() + " of etcd's member " + Long.toHexString(alarm.getMemberID())
-                    + " is not restored"
-                    + (alarm.getAlarm() == AlarmType.CORRUPT
-                            ? ": make sure that the snapshot is of another member"
-                            : ""));
+                    + " is not restored" + advice);
         });
     }
 

@@ -47,7 +47,7 @@ public final class Lessor {
     private static final class LeaseTimer {
         final LeaseRow row;
         /** Holds the deadline, which {@link LeaseTable} reads. */
-        private final LeaseTable.Lease lease;
+        final LeaseTable.Lease lease;
         /** Tick by which the queue is ordered; never after the deadline. */
         long queuedAt;
 
@@ -57,15 +57,7 @@ public final class Lessor {
             this.row = lease.row;
             this.lease = lease;
             this.queuedAt = deadline;
-            setDeadline(deadline);
-        }
-
-        long deadline() {
-            return lease.deadline;
-        }
-
-        void setDeadline(long tick) {
-            lease.deadline = tick;
+            lease.deadline = deadline;
         }
     }
 
@@ -77,7 +69,6 @@ public final class Lessor {
     private long now;
     private ReturningAgents agents = new ReturningAgents(0);
     private long term;
-    private boolean leading;
     /** Keys that may expire now; negative after a lease with more keys than allowed. */
     private int allowance;
 
@@ -92,7 +83,6 @@ public final class Lessor {
      */
     public void becomeLeader(long leaderTerm) {
         resign();
-        leading = true;
         allowance = EXPIRY_BURST_KEYS;
         term = leaderTerm;
         List<LeaseRow> rows = new ArrayList<>(table.rows());
@@ -118,7 +108,6 @@ public final class Lessor {
 
     /** Stops all timers. Called when this member is no longer the leader. */
     public void resign() {
-        leading = false;
         term = 0;
         agents = new ReturningAgents(now);
         timers.clear();
@@ -127,7 +116,7 @@ public final class Lessor {
     }
 
     public boolean leading() {
-        return leading;
+        return term != 0;
     }
 
     /** Term in which this member is the leader; 0 if it is not. */
@@ -141,7 +130,7 @@ public final class Lessor {
      * @return the TTL in seconds, or {@link #UNKNOWN}, {@link #EXPIRING} or {@link #NOT_LEADING}
      */
     public long renew(long leaseId) {
-        if (!leading) {
+        if (!leading()) {
             return NOT_LEADING;
         }
         LeaseTimer timer = timers.get(leaseId);
@@ -151,7 +140,7 @@ public final class Lessor {
         if (timer.expiring) {
             return EXPIRING;
         }
-        timer.setDeadline(Math.max(timer.deadline(), fullDeadline(timer.row)));
+        timer.lease.deadline = Math.max(timer.lease.deadline, fullDeadline(timer.row));
         agents.renewed(leaseId, timer.row.ttlSeconds(), now);
         table.counts().renewed.increment();
         return timer.row.ttlSeconds();
@@ -163,7 +152,7 @@ public final class Lessor {
      */
     public OptionalLong remainingTicks(long leaseId) {
         LeaseTimer timer = timers.get(leaseId);
-        return timer == null ? OptionalLong.empty() : OptionalLong.of(timer.deadline() - now);
+        return timer == null ? OptionalLong.empty() : OptionalLong.of(timer.lease.deadline - now);
     }
 
     /**
@@ -176,7 +165,7 @@ public final class Lessor {
     public List<LeaseExpiry.Item> tick() {
         now++;
         allowance = Math.min(EXPIRY_BURST_KEYS, allowance + EXPIRY_KEYS_PER_TICK);
-        if (!leading || !inFlight.isEmpty()) {
+        if (!leading() || !inFlight.isEmpty()) {
             return List.of();
         }
         List<LeaseTimer> due = new ArrayList<>();
@@ -205,14 +194,14 @@ public final class Lessor {
     private @Nullable LeaseTimer nextDue() {
         while (!queue.isEmpty() && queue.first().queuedAt <= now) {
             LeaseTimer first = queue.first();
-            if (first.deadline() <= now && agents.holds(first.row.id(), now)) {
-                first.setDeadline(now + TICKS_PER_SECOND);
+            if (first.lease.deadline <= now && agents.holds(first.row.id(), now)) {
+                first.lease.deadline = now + TICKS_PER_SECOND;
             }
-            if (first.deadline() <= now) {
+            if (first.lease.deadline <= now) {
                 return first;
             }
             queue.remove(first);
-            first.queuedAt = first.deadline();
+            first.queuedAt = first.lease.deadline;
             queue.add(first);
         }
         return null;
@@ -227,7 +216,7 @@ public final class Lessor {
             if (timers.get(timer.row.id()) == timer) {
                 timer.expiring = false;
                 timer.queuedAt = now + RETRY_TICKS;
-                timer.setDeadline(timer.queuedAt);
+                timer.lease.deadline = timer.queuedAt;
                 queue.add(timer);
             }
         }
@@ -236,7 +225,7 @@ public final class Lessor {
 
     /** Starts the timer of a granted lease. */
     public void granted(LeaseRow row) {
-        if (leading) {
+        if (leading()) {
             startTimer(row, fullDeadline(row));
         }
     }

@@ -38,18 +38,30 @@ final class CompactionHashes {
         }
     }
 
-    /** The first compaction without a hash, keyed by revision. */
-    Map.@Nullable Entry<Long, Compaction> firstWithoutHash() {
-        for (Map.Entry<Long, Compaction> compaction : byRevision.entrySet()) {
-            if (compaction.getValue().hash() == null) {
-                return compaction;
+    /**
+     * The compact revision of the next sweep: the first compaction without a hash, or its predecessor if that is not swept.
+     */
+    long nextSweep(KvContent content) {
+        for (Map.Entry<Long, Compaction> next : byRevision.entrySet()) {
+            Compaction compaction = next.getValue();
+            if (compaction.hash() == null) {
+                return compaction.previous() > content.compactFinished ? compaction.previous() : next.getKey();
             }
         }
-        return null;
+        return content.compactRevision;
     }
 
-    void setHash(long revision, int hash) {
-        byRevision.computeIfPresent(revision, (at, compaction) -> new Compaction(compaction.previous(), hash));
+    /**
+     * Begins a sweep. The hash of a compaction is computed when all earlier sweeps have finished, because only then it
+     * covers exactly the remaining rows.
+     */
+    void beginSweep(KvContent content, long target) {
+        Compaction compaction = byRevision.get(target);
+        if (compaction != null && compaction.hash() == null && compaction.previous() <= content.compactFinished) {
+            int hash = content.log.checksum(RevisionLog.firstRow(target + 1));
+            byRevision.put(target, new Compaction(compaction.previous(), hash));
+        }
+        content.sweepRevision = target;
     }
 
     /**

@@ -34,13 +34,10 @@ public final class Compactor {
         if (revision == 0 && last == 0) {
             return;
         }
-        if (revision <= last) {
-            throw EtcdError.COMPACTED.exception();
-        }
-        if (revision > store.current().revision) {
-            throw EtcdError.FUTURE_REVISION.exception();
-        }
-        store.compact(revision);
+        Reject.when(revision <= last, EtcdError.COMPACTED);
+        Reject.when(revision > store.current().revision, EtcdError.FUTURE_REVISION);
+        store.compactions.add(revision, last);
+        store.current().compactRevision = revision;
     }
 
     /** Whether superseded revisions remain to be deleted, and no reader needs them. */
@@ -49,7 +46,8 @@ public final class Compactor {
             return false;
         }
         if (target == 0) {
-            target = store.nextSweep(); // it stays, so that only readers that began earlier can delay it
+            // It stays, so that only readers that began earlier can delay it.
+            target = store.compactions.nextSweep(store.current());
         }
         return sweeping || !store.current().pins.holdsBack(target);
     }
@@ -64,7 +62,7 @@ public final class Compactor {
         }
         if (!sweeping) {
             sweeping = true;
-            store.beginSweep(target);
+            store.compactions.beginSweep(store.current(), target);
             nextRow = 0;
         }
         long end = RevisionLog.firstRow(target + 1);

@@ -19,14 +19,13 @@ final class KeyIndex {
     }
 
     KeyHistory getOrAdd(byte[] key) {
-        KeyHistory known = get(key);
-        if (known != null) {
-            return known;
+        KeyHistory history = get(key);
+        if (history == null) {
+            history = new KeyHistory(key);
+            ordered.add(history);
+            byKey.add(history);
         }
-        KeyHistory added = new KeyHistory(key);
-        ordered.add(added);
-        byKey.add(added);
-        return added;
+        return history;
     }
 
     void remove(KeyHistory history) {

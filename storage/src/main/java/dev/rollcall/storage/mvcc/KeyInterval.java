@@ -7,18 +7,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Range of keys in a request, with etcd's rules: an empty range end selects the single key, a range end of one zero
  * byte selects all keys from the key on, and any other selects {@code [key, rangeEnd)}, which is empty if reversed.
+ *
+ * @param from start of the range, inclusive
+ * @param to end of the range, exclusive; null if unbounded
+ * @param single whether the request selects a single key
  */
-public final class KeyInterval {
-    private final byte[] from;
-    private final byte @Nullable [] to;
-    private final boolean single;
-
-    private KeyInterval(byte[] from, byte @Nullable [] to, boolean single) {
-        this.from = from;
-        this.to = to;
-        this.single = single;
-    }
-
+public record KeyInterval(byte[] from, byte @Nullable [] to, boolean single) {
     public static KeyInterval of(ByteString key, ByteString rangeEnd) {
         byte[] from = key.toByteArray();
         if (rangeEnd.isEmpty()) {
@@ -36,21 +30,6 @@ public final class KeyInterval {
     /** Compares the ends of ranges. An open end (null) is greater than any other. */
     public static int compareEnds(byte @Nullable [] a, byte @Nullable [] b) {
         return a == null || b == null ? Boolean.compare(a == null, b == null) : Arrays.compareUnsigned(a, b);
-    }
-
-    /** Start of the range, inclusive. */
-    public byte[] from() {
-        return from;
-    }
-
-    /** End of the range, exclusive; null if unbounded. */
-    public byte @Nullable [] to() {
-        return to;
-    }
-
-    /** Whether the request selects a single key. */
-    public boolean single() {
-        return single;
     }
 
     /** Whether the range can contain no key. */

@@ -49,8 +49,7 @@ public final class KeyRanges {
 
     /** Whether there are keys between the ranges that belong to neither. */
     private static boolean isBefore(KeyInterval range, KeyInterval next) {
-        byte[] end = range.to();
-        return end != null && Arrays.compareUnsigned(end, next.from()) < 0;
+        return KeyInterval.compareEnds(range.to(), next.from()) < 0;
     }
 
     /** Whether every key of the range is covered. As in etcd, a reversed range has to lie between the ends of one that is covered. */

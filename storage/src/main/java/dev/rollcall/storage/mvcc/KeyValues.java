@@ -48,13 +48,10 @@ final class KeyValues {
         return number == 0 ? 0 : 1 + CodedOutputStream.computeInt64SizeNoTag(number);
     }
 
-    /** The watch event. A delete event has only the key and its revision. */
+    /** The watch event, whose default type is a put. A delete event has only the key and its revision. */
     static Event event(Revision revision, byte[] value) {
         if (!revision.tombstone()) {
-            return Event.newBuilder()
-                    .setType(Event.EventType.PUT)
-                    .setKv(of(revision, value))
-                    .build();
+            return Event.newBuilder().setKv(of(revision, value)).build();
         }
         return Event.newBuilder()
                 .setType(Event.EventType.DELETE)

@@ -3,6 +3,7 @@ package dev.rollcall.storage.mvcc;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.mvcc.RangeUsage.Size;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The content of a {@link KvStore}: the key index, all revisions in order, cached values, and the loader for the
@@ -20,8 +21,12 @@ final class KvContent {
     final RevisionLog log = new RevisionLog();
     final ValueCache values;
     final ReadPins pins = new ReadPins();
-    private final AtomicLong indexBytes = new AtomicLong();
-    private final AtomicLong liveKeys = new AtomicLong();
+
+    /** Estimated heap use of keys and revisions, without values. */
+    final AtomicLong indexBytes = new AtomicLong();
+
+    /** Number of keys that are not deleted. */
+    final AtomicLong liveKeys = new AtomicLong();
 
     /** Newest published revision. */
     volatile long revision = 1;
@@ -37,16 +42,6 @@ final class KvContent {
 
     KvContent(ValueLoader cold, long valueCacheBytes) {
         values = new ValueCache(cold, valueCacheBytes);
-    }
-
-    /** Estimated heap use of keys and revisions, without values. */
-    long indexBytes() {
-        return indexBytes.get();
-    }
-
-    /** Number of keys that are not deleted. */
-    long liveKeys() {
-        return liveKeys.get();
     }
 
     /** Appends the newest revision. Apply thread. */
@@ -82,16 +77,39 @@ final class KvContent {
     }
 
     /**
+     * Hash of the logical content between two revisions: the sum of the row checksums. For each key it covers all revisions
+     * above {@code compacted} up to {@code upTo}, and the one visible at {@code compacted}. It does not depend on which
+     * superseded revisions are already deleted, in memory or in the file.
+     *
+     * <p>It is computed from the values, and blocks on disk reads. The result is null or invalid if a sweep for a later
+     * compaction has begun.
+     */
+    @Nullable
+    Integer hash(long compacted, long upTo) {
+        int sum = 0;
+        for (KeyHistory history : index.all()) {
+            Revision[] all = history.all();
+            for (int i = 0; i < all.length && all[i].main() <= upTo; i++) {
+                boolean last = i + 1 == all.length || all[i + 1].main() > compacted;
+                if (all[i].main() > compacted || (last && Compactor.isRetained(all[i], compacted))) {
+                    byte[] value = values.getUncached(all[i]);
+                    if (value == null) {
+                        return null;
+                    }
+                    sum += (int) all[i].row(value).crc();
+                }
+            }
+        }
+        return sum;
+    }
+
+    /**
      * Rejects a requested revision that is compacted, or above {@code newest}. Zero and negative numbers stand for the
      * newest revision.
      */
     void checkReadable(long requested, long newest) {
-        if (requested > newest) {
-            throw EtcdError.FUTURE_REVISION.exception();
-        }
-        if (requested > 0 && requested < compactRevision) {
-            throw EtcdError.COMPACTED.exception();
-        }
+        Reject.when(requested > newest, EtcdError.FUTURE_REVISION);
+        Reject.when(requested > 0 && requested < compactRevision, EtcdError.COMPACTED);
     }
 
     /**
@@ -100,8 +118,6 @@ final class KvContent {
      */
     void checkReadableInTxn(long requested, long newest) {
         checkReadable(requested, newest);
-        if (requested < 0 && (compactRevision > 0 || requested < -1)) {
-            throw EtcdError.COMPACTED.exception();
-        }
+        Reject.when(requested < 0 && (compactRevision > 0 || requested < -1), EtcdError.COMPACTED);
     }
 }

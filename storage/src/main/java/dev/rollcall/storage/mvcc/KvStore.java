@@ -10,7 +10,6 @@ import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class KvStore {
     private final RevisionFeed feed;
     private final OperationCounts operations = new OperationCounts();
-    private final CompactionHashes compactions = new CompactionHashes();
+    final CompactionHashes compactions = new CompactionHashes();
 
     private volatile KvContent current;
 
@@ -68,7 +67,7 @@ public final class KvStore {
 
     /** Estimated heap use of keys and revisions, without values. Any thread. */
     public long indexBytes() {
-        return current.indexBytes();
+        return current.indexBytes.get();
     }
 
     /** The space that chosen ranges take. */
@@ -78,7 +77,7 @@ public final class KvStore {
 
     /** Number of keys that are not deleted. */
     public long liveKeys() {
-        return current.liveKeys();
+        return current.liveKeys.get();
     }
 
     /** Heap use of cached values. */
@@ -127,8 +126,8 @@ public final class KvStore {
     }
 
     private @Nullable RangeResult read(RangeRequest request, Function<KvContent, RangeQuery> query) {
-        return readPinned(request.getRevision(), (content, pinned, newest) -> {
-            RangeResponse.Builder body = query.apply(content).build(pinned);
+        return readPinned(request.getRevision(), (content, newest) -> {
+            RangeResponse.Builder body = query.apply(content).build(newest);
             return body == null ? null : new RangeResult(newest, body);
         });
     }
@@ -141,8 +140,8 @@ public final class KvStore {
      * @throws dev.rollcall.storage.api.EtcdException if a requested revision is compacted or in the future
      */
     public ReadTxnResult readTxn(TxnRequest request, ResponseSizeCheck sizeCheck) {
-        return countOperations(requirePresent(
-                readPinned(0, (content, pinned, newest) -> readTxn(content, request, newest, null, sizeCheck))));
+        return countOperations(
+                requirePresent(readPinned(0, (content, newest) -> readTxn(content, request, newest, null, sizeCheck))));
     }
 
     /**
@@ -150,7 +149,7 @@ public final class KvStore {
      * guards and ranges together.
      */
     public @Nullable ReadTxnResult readTxnIfLight(TxnRequest request) {
-        ReadTxnResult response = readPinned(0, (content, pinned, newest) -> {
+        ReadTxnResult response = readPinned(0, (content, newest) -> {
             LightReadLimit light = new LightReadLimit();
             return isLight(content, request.getCompareList(), light)
                     ? readTxn(content, request, newest, light, ResponseSizeCheck.UNBOUNDED)
@@ -168,13 +167,13 @@ public final class KvStore {
         operations.ranges.increment();
         return requirePresent(readPinned(
                 request.getRevision(),
-                (content, pinned, newest) -> new DeferredResponse(
+                (content, newest) -> new DeferredResponse(
                         newest, RangeResponse.getDefaultInstance(), List.of(deferAt(0, request, newest)))));
     }
 
     /** As above, for a transaction that has only range operations. Blocks on disk reads for its guards. */
     public DeferredResponse defer(TxnRequest request) {
-        return requirePresent(readPinned(0, (content, pinned, newest) -> {
+        return requirePresent(readPinned(0, (content, newest) -> {
             boolean succeeded = holds(content, request.getCompareList(), newest);
             TxnResponse.Builder outline = TxnResponse.newBuilder().setSucceeded(succeeded);
             List<DeferredResponse.Range> ranges = new ArrayList<>();
@@ -226,7 +225,7 @@ public final class KvStore {
         ops.forEach(op -> content.checkReadableInTxn(op.getRequestRange().getRevision(), newest));
         TxnResponse.Builder body = TxnResponse.newBuilder().setSucceeded(succeeded);
         for (RequestOp op : ops) {
-            RangeResponse.Builder range = rangeAt(content, op.getRequestRange(), newest, light, sizeCheck);
+            RangeResponse.Builder range = new RangeQuery(content, op.getRequestRange(), light, sizeCheck).build(newest);
             if (range == null) {
                 return null;
             }
@@ -272,7 +271,7 @@ public final class KvStore {
                     content.checkReadable(requested, newest);
                 }
                 long upTo = requested > 0 ? requested : newest;
-                Integer sum = ContentHash.of(content, compacted, upTo);
+                Integer sum = content.hash(compacted, upTo);
                 boolean swept = content.sweepRevision > compacted;
                 return swept ? null : new HashResult(requirePresent(sum), compacted, upTo, newest);
             });
@@ -280,46 +279,6 @@ public final class KvStore {
                 return hash;
             }
         }
-    }
-
-    /** Moves the compact revision. Apply thread. */
-    void compact(long revision) {
-        compactions.add(revision, current.compactRevision);
-        current.compactRevision = revision;
-    }
-
-    /** The compact revision of the next sweep. Apply thread. */
-    long nextSweep() {
-        Map.Entry<Long, CompactionHashes.Compaction> next = compactions.firstWithoutHash();
-        if (next == null) {
-            return current.compactRevision;
-        }
-        return next.getValue().previous() > current.compactFinished
-                ? next.getValue().previous()
-                : next.getKey();
-    }
-
-    /**
-     * Begins a sweep. The hash of a compaction is computed when all earlier sweeps have finished, because only then it
-     * covers exactly the remaining rows. Apply thread.
-     */
-    void beginSweep(long target) {
-        CompactionHashes.Compaction compaction = compactions.get(target);
-        if (compaction != null && compaction.hash() == null && compaction.previous() <= current.compactFinished) {
-            compactions.setHash(target, current.log.checksum(RevisionLog.firstRow(target + 1)));
-        }
-        current.sweepRevision = target;
-    }
-
-    /** The response at this revision, which need not be published yet; null if it was compacted meanwhile. */
-    static RangeResponse.@Nullable Builder rangeAt(
-            KvContent content,
-            RangeRequest request,
-            long newest,
-            @Nullable LightReadLimit light,
-            ResponseSizeCheck sizeCheck) {
-        long pinned = request.getRevision() > 0 ? request.getRevision() : newest;
-        return new RangeQuery(content, request, light, sizeCheck).build(pinned);
     }
 
     static boolean holds(KvContent content, List<Compare> compares, long pinned) {
@@ -345,7 +304,7 @@ public final class KvStore {
 
     private interface Read<T> {
         @Nullable
-        T at(KvContent content, long pinned, long newest);
+        T at(KvContent content, long newest);
     }
 
     private <T> @Nullable T readPinned(long requested, Read<T> read) {
@@ -354,7 +313,7 @@ public final class KvStore {
                 long newest = content.revision;
                 content.checkReadable(requested, newest);
                 long pinned = requested > 0 ? requested : newest;
-                T response = read.at(content, pinned, newest);
+                T response = read.at(content, newest);
                 if (content.compactRevision <= pinned) {
                     return response;
                 }
@@ -379,7 +338,7 @@ public final class KvStore {
         }
     }
 
-    private <T> T requirePresent(@Nullable T response) {
+    <T> T requirePresent(@Nullable T response) {
         if (response == null) {
             throw current.values.missing("a row that was not compacted");
         }

@@ -94,7 +94,9 @@ public final class KvWriter {
     /** The key as seen by the current request; null if it does not exist. May block on disk reads. */
     public @Nullable KeyValue get(byte[] key) {
         Revision newest = findLive(key);
-        return newest == null ? null : KeyValues.of(newest, value(newest));
+        return newest == null
+                ? null
+                : KeyValues.of(newest, store.current().values.getPinned(newest, true));
     }
 
     /** Whether the key exists. */
@@ -109,11 +111,7 @@ public final class KvWriter {
      */
     public RangeResponse.Builder range(RangeRequest request, ResponseSizeCheck sizeCheck) {
         store.operations().ranges.increment();
-        RangeResponse.Builder response = KvStore.rangeAt(store.current(), request, revision(), null, sizeCheck);
-        if (response == null) {
-            throw store.current().values.missing("a row that was not compacted");
-        }
-        return response;
+        return store.requirePresent(new RangeQuery(store.current(), request, null, sizeCheck).build(revision()));
     }
 
     /**
@@ -158,8 +156,6 @@ public final class KvWriter {
         store.operations().put(key.length + value.length);
         KeyHistory history = store.current().index.getOrAdd(key);
         Revision before = history.newest();
-        boolean creates = before == null || before.tombstone();
-        long main = finished + 1;
         long oldLease = before == null ? 0 : before.lease;
         if (oldLease != lease) {
             detach(oldLease, history.key);
@@ -167,15 +163,10 @@ public final class KvWriter {
                 leases.attach(lease, history.key);
             }
         }
-        append(
-                new Revision(
-                        history,
-                        nextRowId(),
-                        creates || before == null ? main : before.createRevision,
-                        creates || before == null ? 1 : before.version + 1,
-                        lease,
-                        value),
-                value);
+        Revision live = before == null || before.tombstone() ? null : before;
+        long created = live == null ? finished + 1 : live.createRevision;
+        long version = live == null ? 1 : live.version + 1;
+        append(new Revision(history, nextRowId(), created, version, lease, value), value);
     }
 
     /** Deletes a key. Returns false if it does not exist. */
@@ -232,14 +223,6 @@ public final class KvWriter {
         KeyHistory history = store.current().index.get(key);
         Revision newest = history == null ? null : history.newest();
         return newest == null || newest.tombstone() ? null : newest;
-    }
-
-    private byte[] value(Revision revision) {
-        byte[] value = store.current().values.get(revision);
-        if (value == null) {
-            throw store.current().values.missing("row " + revision.rowId);
-        }
-        return value;
     }
 
     private void detach(long lease, byte[] key) {

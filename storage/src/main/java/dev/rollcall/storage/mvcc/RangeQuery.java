@@ -30,7 +30,6 @@ final class RangeQuery {
     private final ResponseSizeCheck sizeCheck;
     private final boolean sorted;
     private final boolean byValue;
-    private boolean heavy;
     private boolean page;
 
     /** @param light limits of a response that must not block; null if it may */
@@ -54,14 +53,36 @@ final class RangeQuery {
     /**
      * Builds the response. Returns null if it exceeds the limits of a light read, or if a needed value was compacted
      * meanwhile. Blocks on disk reads unless the read is light.
+     *
+     * @param newest revision to read if the request names none; it need not be published yet
      */
-    RangeResponse.@Nullable Builder build(long pinned) {
+    RangeResponse.@Nullable Builder build(long newest) {
+        long pinned = request.getRevision() > 0 ? request.getRevision() : newest;
         List<Revision> found = new ArrayList<>();
-        RangeResponse.Builder response = RangeResponse.newBuilder();
-        long matched = collect(pinned, found, response);
-        if (heavy) {
-            return null;
+        long wanted = collectLimit();
+        long count = 0;
+        long matched = 0;
+        long pageBytes = 0;
+        for (KeyHistory history : store.index.in(KeyInterval.of(request.getKey(), request.getRangeEnd()))) {
+            if (light != null && !light.tryAddKey()) {
+                return null;
+            }
+            Revision revision = history.at(pinned);
+            if (revision == null || revision.tombstone()) {
+                continue;
+            }
+            count++;
+            if (!request.getCountOnly() && matches(revision)) {
+                matched++;
+                if (matched <= wanted && pageBytes < PAGE_BYTES) {
+                    found.add(revision);
+                    pageBytes += page ? KeyValues.fieldBytes(revision, request.getKeysOnly()) : 0;
+                } else if (page) {
+                    break;
+                }
+            }
         }
+        RangeResponse.Builder response = RangeResponse.newBuilder().setCount(count);
         if (request.getCountOnly()) {
             return response;
         }
@@ -132,35 +153,6 @@ final class RangeQuery {
             found.sort(order());
         }
         return List.copyOf(applyLimit(found));
-    }
-
-    private long collect(long pinned, List<Revision> found, RangeResponse.Builder response) {
-        long limit = collectLimit();
-        long count = 0;
-        long matched = 0;
-        long pageBytes = 0;
-        for (KeyHistory history : store.index.in(KeyInterval.of(request.getKey(), request.getRangeEnd()))) {
-            if (light != null && !light.tryAddKey()) {
-                heavy = true;
-                return 0;
-            }
-            Revision revision = history.at(pinned);
-            if (revision == null || revision.tombstone()) {
-                continue;
-            }
-            count++;
-            if (!request.getCountOnly() && matches(revision)) {
-                matched++;
-                if (matched <= limit && pageBytes < PAGE_BYTES) {
-                    found.add(revision);
-                    pageBytes += page ? KeyValues.fieldBytes(revision, request.getKeysOnly()) : 0;
-                } else if (page) {
-                    break;
-                }
-            }
-        }
-        response.setCount(count);
-        return matched;
     }
 
     /** Number of matching revisions to collect, in key order. */

@@ -102,31 +102,27 @@ public final class ResponseEncoder implements AutoCloseable {
             return plan(txn);
         }
         RangeQuery.Selection keys = select();
-        if (outline instanceof PutResponse put) {
-            return List.of(new Piece(
-                    put.toByteArray(),
-                    kv -> PutResponse.newBuilder().setPrevKv(kv).build(),
-                    keys));
+        Piece body = new Piece(outline.toByteArray(), keyField(outline), keys);
+        if (outline instanceof PutResponse || outline instanceof DeleteRangeResponse) {
+            return List.of(body);
         }
-        if (outline instanceof DeleteRangeResponse delete) {
-            return List.of(new Piece(
-                    delete.toByteArray(),
-                    kv -> DeleteRangeResponse.newBuilder().addPrevKvs(kv).build(),
-                    keys));
-        }
-        if (!(outline instanceof RangeResponse range) || keys == null) {
+        if (!(outline instanceof RangeResponse) || keys == null) {
             throw new IllegalStateException("operation " + operations + " of a deferred response has no range");
         }
         RangeResponse tail = RangeResponse.newBuilder()
                 .setMore(keys.more())
                 .setCount(keys.count())
                 .build();
-        return List.of(
-                new Piece(
-                        range.toByteArray(),
-                        kv -> RangeResponse.newBuilder().addKvs(kv).build(),
-                        keys),
-                new Piece(tail.toByteArray()));
+        return List.of(body, new Piece(tail.toByteArray()));
+    }
+
+    private static Function<KeyValue, MessageLite> keyField(MessageLite outline) {
+        if (outline instanceof PutResponse) {
+            return kv -> PutResponse.newBuilder().setPrevKv(kv).build();
+        }
+        return outline instanceof DeleteRangeResponse
+                ? kv -> DeleteRangeResponse.newBuilder().addPrevKvs(kv).build()
+                : kv -> RangeResponse.newBuilder().addKvs(kv).build();
     }
 
     private List<Piece> plan(TxnResponse txn) {
@@ -236,10 +232,7 @@ public final class ResponseEncoder implements AutoCloseable {
         if (revision == null || keys == null) {
             return piece.head();
         }
-        byte[] value = cache && !keys.keysOnly() ? content.values.get(revision) : null;
-        if (value == null && !keys.keysOnly()) {
-            value = content.values.getPinned(revision);
-        }
+        byte[] value = keys.keysOnly() ? null : content.values.getPinned(revision, cache);
         byte[] bytes = piece.field().apply(KeyValues.of(revision, value)).toByteArray();
         if (bytes.length != KeyValues.fieldBytes(revision, keys.keysOnly())) {
             throw new IllegalStateException("row " + revision.rowId + " does not have its computed size");

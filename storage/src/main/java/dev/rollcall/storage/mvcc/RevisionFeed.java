@@ -80,17 +80,13 @@ public final class RevisionFeed {
 
     private List<RevisionEvents> history(KvContent content, long fromRevision, long toRevision, int maxRevisions) {
         long from = Math.max(fromRevision, 2);
-        if (fromRevision < content.compactRevision) {
-            throw EtcdError.COMPACTED.exception();
-        }
+        Reject.when(fromRevision < content.compactRevision, EtcdError.COMPACTED);
         long last = Math.min(Math.min(toRevision, content.revision), from + maxRevisions - 1);
         List<RevisionEvents> found = new ArrayList<>();
         if (from <= last) {
             List<Revision> rows = content.log.between(RevisionLog.firstRow(from), RevisionLog.firstRow(last + 1));
             boolean complete = read(content, rows, found);
-            if (fromRevision < content.compactRevision) {
-                throw EtcdError.COMPACTED.exception();
-            }
+            Reject.when(fromRevision < content.compactRevision, EtcdError.COMPACTED);
             if (!complete || found.isEmpty()) {
                 throw content.values.missing("history from revision " + from + " to " + last);
             }

@@ -81,9 +81,9 @@ final class ValueCache {
         return cached != null ? cached : load(revision);
     }
 
-    /** The value of a revision that is pinned; see {@link #getUncached}. */
-    byte[] getPinned(Revision revision) {
-        byte[] value = getUncached(revision);
+    /** The value of a revision that cannot have been compacted, from {@link #get} or {@link #getUncached}. */
+    byte[] getPinned(Revision revision, boolean cache) {
+        byte[] value = cache ? get(revision) : getUncached(revision);
         if (value == null) {
             throw missing("row " + revision.rowId);
         }

@@ -31,9 +31,9 @@ final class ValueOrder {
         }
         while (!groups.isEmpty()) {
             List<Revision> group = groups.pop();
-            byte[] pivot = values.getPinned(group.get(group.size() / 2));
+            byte[] pivot = values.getPinned(group.get(group.size() / 2), false);
             List<Ranked> ranked = new ArrayList<>(group.size());
-            group.forEach(revision -> ranked.add(new Ranked(revision, rank(values.getPinned(revision), pivot))));
+            group.forEach(revision -> ranked.add(new Ranked(revision, rank(values.getPinned(revision, false), pivot))));
             ranked.sort(descending ? ascending.reversed() : ascending);
             int first = 0;
             for (int i = 0; i < ranked.size(); i++) {

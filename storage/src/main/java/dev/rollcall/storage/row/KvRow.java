@@ -47,7 +47,6 @@ public record KvRow(
                 tombstone,
                 value,
                 new Checksum()
-                        .start()
                         .add(rowId(main, sub))
                         .add(createRevision)
                         .add(version)

@@ -38,8 +38,8 @@ final class CheckpointCoordinator {
     /** Counts the frames added by a commit. Writer thread. */
     void framesWritten(long added) {
         frames += added;
-        if (frames >= dueFrames && owner.compareAndSet(Owner.NONE, Owner.MAINTENANCE)) {
-            wakeMaintenance.run();
+        if (frames >= dueFrames) {
+            request();
         }
     }
 

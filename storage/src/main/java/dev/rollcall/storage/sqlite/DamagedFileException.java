@@ -1,6 +1,7 @@
 package dev.rollcall.storage.sqlite;
 
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A file has lost or changed durable data. It is never repaired or truncated: acknowledged entries may be lost, so the
@@ -14,11 +15,10 @@ public final class DamagedFileException extends IllegalStateException {
      * @param problem what is wrong with it
      */
     public DamagedFileException(Path file, String problem) {
-        super(message(file, problem));
-        this.problem = problem;
+        this(file, problem, null);
     }
 
-    public DamagedFileException(Path file, String problem, Throwable cause) {
+    public DamagedFileException(Path file, String problem, @Nullable Throwable cause) {
         super(message(file, problem), cause);
         this.problem = problem;
     }
@@ -26,11 +26,6 @@ public final class DamagedFileException extends IllegalStateException {
     /** What is wrong with the file. */
     String problem() {
         return problem;
-    }
-
-    /** The same damage, reported for the file that this one was copied from. */
-    DamagedFileException ofSource(Path source) {
-        return new DamagedFileException(source, problem, this);
     }
 
     private static String message(Path file, String problem) {

@@ -3,7 +3,6 @@ package dev.rollcall.storage.sqlite;
 import dev.rollcall.net.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
@@ -20,9 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A member's data directory, locked by one process. Close it after everything opened in it.
@@ -48,8 +45,8 @@ public final class DataDirectory implements AutoCloseable {
      */
     private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
-    private static final Pattern MEMBER_FILE = Pattern.compile(
-            "(log|state-\\d+|copy-\\d+)\\.db(-wal|-shm|-journal)?|log\\.end|progress|addresses|forced|incoming\\.(part|meta)");
+    private static final String MEMBER_FILE =
+            "(log|state-\\d+|copy-\\d+)\\.db(-wal|-shm|-journal)?|log\\.end|progress|addresses|forced|incoming\\.(part|meta)";
 
     /** Files by which the data directories of other programs are recognized, and the program. */
     private static final Map<String, String> OTHER_STORES = new TreeMap<>(
@@ -89,14 +86,12 @@ public final class DataDirectory implements AutoCloseable {
             WalScan.check(log);
             opened = LogFile.open(log, space.logTailBytes(LogFile.TAIL_BYTES_MAX));
             return new DataDirectory(path, lockFile, space, opened, LogEndFile.open(path, opened));
-        } catch (IOException e) {
-            closeIfOpen(opened);
+        } catch (IOException | RuntimeException e) {
+            if (opened != null) {
+                opened.close();
+            }
             release(path, lockFile);
             throw unusable(path, e);
-        } catch (RuntimeException e) {
-            closeIfOpen(opened);
-            release(path, lockFile);
-            throw e;
         }
     }
 
@@ -107,17 +102,17 @@ public final class DataDirectory implements AutoCloseable {
         }
         try {
             return lock(path);
-        } catch (IOException e) {
+        } catch (IOException | RuntimeException e) {
             HELD.remove(path);
             throw unusable(path, e);
-        } catch (RuntimeException e) {
-            HELD.remove(path);
-            throw e;
         }
     }
 
-    private static DataDirectoryException unusable(Path path, IOException cause) {
-        return new DataDirectoryException("cannot use data directory " + path + ": " + reason(cause), cause);
+    /** Explains an I/O error. Other errors are returned as they are. */
+    private static RuntimeException unusable(Path path, Exception cause) {
+        return cause instanceof IOException e
+                ? new DataDirectoryException("cannot use data directory " + path + ": " + reason(e), e)
+                : (RuntimeException) cause;
     }
 
     /**
@@ -146,12 +141,6 @@ public final class DataDirectory implements AutoCloseable {
         });
     }
 
-    private static void closeIfOpen(@Nullable LogFile log) {
-        if (log != null) {
-            log.close();
-        }
-    }
-
     /** Whether the directory contains a store. Does not modify the directory. */
     public static boolean isUsed(Path directory) {
         return Files.exists(directory.resolve(LogFile.NAME));
@@ -173,8 +162,7 @@ public final class DataDirectory implements AutoCloseable {
             }
             for (Path file : memberFiles(directory)) {
                 PrivateFiles.createDirectory(removed);
-                Files.move(
-                        file, removed.resolve(String.valueOf(file.getFileName())), StandardCopyOption.REPLACE_EXISTING);
+                Files.move(file, removed.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
             }
             Files.deleteIfExists(directory.resolve(DiskSpace.BALLAST));
         } catch (IOException e) {
@@ -188,9 +176,7 @@ public final class DataDirectory implements AutoCloseable {
             return List.of();
         }
         try (Stream<Path> all = Files.list(directory)) {
-            return all.filter(file -> MEMBER_FILE
-                            .matcher(String.valueOf(file.getFileName()))
-                            .matches())
+            return all.filter(file -> String.valueOf(file.getFileName()).matches(MEMBER_FILE))
                     .toList();
         }
     }
@@ -287,18 +273,15 @@ public final class DataDirectory implements AutoCloseable {
         Path file = path.resolve("LOCK");
         PrivateFiles.createFile(file);
         FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE);
-        FileLock lock = null;
         try {
-            lock = channel.tryLock();
-        } finally {
-            if (lock == null) {
-                channel.close();
+            if (channel.tryLock() == null) {
+                throw inUse(path);
             }
+            return channel;
+        } catch (IOException | RuntimeException e) {
+            channel.close();
+            throw e;
         }
-        if (lock == null) {
-            throw inUse(path);
-        }
-        return channel;
     }
 
     /*

@@ -70,7 +70,7 @@ public final class DiskSpace {
         if (!space.ballastComplete) {
             Files.deleteIfExists(space.ballast);
         }
-        if (space.directory.toFile().getUsableSpace() < (space.ballastComplete ? ballastSize : 2 * ballastSize)) {
+        if (space.usableBytes() < (space.ballastComplete ? ballastSize : 2 * ballastSize)) {
             space.enterShortage("the disk of " + directory + " is nearly full");
         }
         return space;
@@ -158,14 +158,12 @@ public final class DiskSpace {
      *
      * @return whether the ballast was deleted, so that an immediate retry makes sense
      */
-    boolean onDiskFull(DiskException found) {
-        synchronized (this) {
-            boolean had = ballastComplete;
-            if (had || !shortOfSpace) {
-                enterShortage(String.valueOf(found.getMessage()));
-            }
-            return had;
+    synchronized boolean onDiskFull(DiskException found) {
+        boolean had = ballastComplete;
+        if (had || !shortOfSpace) {
+            enterShortage(String.valueOf(found.getMessage()));
         }
+        return had;
     }
 
     private void enterShortage(String why) {

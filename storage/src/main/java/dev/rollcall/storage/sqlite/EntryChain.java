@@ -82,11 +82,7 @@ final class EntryChain {
     }
 
     private void link(long index, long term, byte[] data, int offset, int length) {
-        crc = checksum.start()
-                .add(crc)
-                .add(index)
-                .add(term)
-                .add(data, offset, length)
-                .value();
+        checksum.start().add(crc).add(index).add(term);
+        crc = checksum.add(data, offset, length).value();
     }
 }

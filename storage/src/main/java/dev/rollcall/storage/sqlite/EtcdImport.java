@@ -49,8 +49,8 @@ final class EtcdImport {
 
     private void commit(List<LeaseRow> leases, List<AuthRow> auth) {
         StateBatch.Alarms alarms = new StateBatch.Alarms(List.of(), List.of());
-        file.flush(List.of(
-                new StateBatch(1, snapshot.meta(), added(List.of()), added(leases), alarms, added(List.of()), auth)));
+        file.flush(
+                List.of(new StateBatch(1, snapshot.meta(), added(List.of()), added(leases), alarms, List.of(), auth)));
         file.checkpoint();
         uncommittedBytes = 0;
     }

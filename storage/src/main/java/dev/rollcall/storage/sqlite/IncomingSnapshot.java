@@ -25,13 +25,11 @@ final class IncomingSnapshot {
     static final String PART = "incoming.part";
     static final String META = "incoming.meta";
 
-    private final Path directory;
     private final Path part;
     private final Path meta;
     private @Nullable FileChannel channel;
 
     IncomingSnapshot(Path directory) {
-        this.directory = directory;
         part = directory.resolve(PART);
         meta = directory.resolve(META);
     }
@@ -53,14 +51,12 @@ final class IncomingSnapshot {
     }
 
     void write(long offset, byte[] bytes) throws IOException {
-        FileChannel out = channel;
-        if (out == null) {
-            out = FileChannel.open(part, StandardOpenOption.WRITE);
-            channel = out;
+        if (channel == null) {
+            channel = FileChannel.open(part, StandardOpenOption.WRITE);
         }
         ByteBuffer left = ByteBuffer.wrap(bytes);
         while (left.hasRemaining()) {
-            out.write(left, offset + left.position());
+            channel.write(left, offset + left.position());
         }
     }
 
@@ -78,7 +74,7 @@ final class IncomingSnapshot {
         closeChannel();
         AtomicFile.rename(part, target);
         Files.deleteIfExists(meta);
-        PrivateFiles.force(directory);
+        PrivateFiles.forceDirectoryOf(part);
     }
 
     void discard() throws IOException {

@@ -4,13 +4,16 @@ import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.HardState;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.raft.driver.LogWrite;
+import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.row.StateMeta;
 import java.nio.file.Path;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -58,7 +61,6 @@ final class LogFile implements AutoCloseable {
 
     private final SqliteFile file;
     private final LogReader reader;
-    private final LogMetadata metadata;
     private final EntryChain chain = new EntryChain();
     private final LogPrefix prefix;
     private HardStateRow hard;
@@ -69,7 +71,12 @@ final class LogFile implements AutoCloseable {
         this.file = file;
         prefix = new LogPrefix(file, tailBytes);
         reader = new LogReader(file);
-        metadata = new LogMetadata(file);
+        if (file.number("PRAGMA user_version") < FORMAT.version()) {
+            for (String table : TABLES_OF_2) {
+                file.execute(table);
+            }
+            file.execute("PRAGMA user_version=" + FORMAT.version());
+        }
         HardStateRow found = reader.hard();
         if (found == null) {
             if (reader.last() != null) {
@@ -116,13 +123,6 @@ final class LogFile implements AutoCloseable {
 
     LogReader reader() {
         return reader;
-    }
-
-    /** As below, for writes without snapshots. */
-    void write(List<LogWrite> group) {
-        write(group, snapshot -> {
-            throw new IllegalStateException("there is no state file for " + snapshot);
-        });
     }
 
     /**
@@ -216,9 +216,9 @@ final class LogFile implements AutoCloseable {
     void initialize(MemberIdentity owner, List<MemberRow> initialMembers, Map<Long, UUID> directories) {
         change(() -> {
             putHard(hard.with(owner));
-            metadata.initialMembers(initialMembers);
+            putInitialMembers(initialMembers);
             for (Map.Entry<Long, UUID> peer : directories.entrySet()) {
-                metadata.bindPeer(peer.getKey(), peer.getValue());
+                putPeer(peer.getKey(), peer.getValue());
             }
         });
     }
@@ -230,29 +230,58 @@ final class LogFile implements AutoCloseable {
                     .startingAfter(state.applied(), state.term(), 0);
             putHard(hard.with(owner));
             setLast(hard, null);
-            metadata.initialMembers(initialMembers);
+            putInitialMembers(initialMembers);
         });
     }
 
     void bindPeer(long member, UUID directory) {
-        change(() -> metadata.bindPeer(member, directory));
+        change(() -> putPeer(member, directory));
     }
 
     /** Records that this member was removed from its cluster. */
     void markRemoved() {
-        change(metadata::markRemoved);
+        change(() -> file.execute("INSERT OR REPLACE INTO retired(id) VALUES(1)"));
     }
 
     boolean isRemoved() {
-        return read(metadata::isRemoved);
+        return read(() -> file.number("SELECT EXISTS(SELECT 1 FROM retired)") != 0);
     }
 
+    /** The directory id of each peer. */
     Map<Long, UUID> peers() {
-        return read(metadata::peers);
+        return read(() -> {
+            Map<Long, UUID> peers = new TreeMap<>();
+            try (ResultSet row = file.query("SELECT member, directory_id FROM peer")) {
+                while (row.next()) {
+                    peers.put(row.getLong(1), UUID.fromString(row.getString(2)));
+                }
+            } catch (IllegalArgumentException e) {
+                throw new DamagedFileException(file.path(), "the directory id of a peer is invalid", e);
+            }
+            return peers;
+        });
     }
 
+    private void putPeer(long member, UUID directory) throws SQLException {
+        file.update("INSERT OR REPLACE INTO peer(member, directory_id) VALUES(?, ?)", member, directory.toString());
+    }
+
+    /** The initial members; empty in a directory of format 1. */
     List<MemberRow> initialMembers() {
-        return read(metadata::initialMembers);
+        return read(() -> file.all("SELECT id, peer_urls, crc FROM first_member ORDER BY id", row -> {
+            long id = row.getLong(1);
+            List<String> urls = StateRows.urls(row.getString(2));
+            file.verify(row, "initial member " + id, id, StateRows.lines(urls));
+            return new MemberRow(id, "", MemberRole.VOTER, urls, List.of());
+        }));
+    }
+
+    private void putInitialMembers(List<MemberRow> members) throws SQLException {
+        file.execute("DELETE FROM first_member");
+        for (MemberRow member : members) {
+            String urls = StateRows.lines(member.peerUrls());
+            file.putChecked("INSERT INTO first_member(id, peer_urls, crc) VALUES(?, ?, ?)", member.id(), urls);
+        }
     }
 
     private void change(SqliteFile.Action change) {

@@ -52,10 +52,6 @@ final class LogQueue {
     private boolean idle;
     private volatile boolean closed;
 
-    LogQueue() {
-        this(IDLE_NANOS);
-    }
-
     /** @param idleNanos time after the last task until {@link ReleaseMemory} */
     LogQueue(long idleNanos) {
         this.idleNanos = idleNanos;

@@ -220,9 +220,9 @@ final class LogReader {
     }
 
     private void checkEnd(HardStateRow hard, long applied, long index, long term) {
-        if (hard.state().commit() > index) {
-            throw file.damaged(
-                    "it ends at entry " + index + ", but " + hard.state().commit() + " was committed");
+        HardState state = hard.state();
+        if (state.commit() > index) {
+            throw file.damaged("it ends at entry " + index + ", but " + state.commit() + " was committed");
         }
         if (applied > index) {
             throw file.damaged(
@@ -232,9 +232,8 @@ final class LogReader {
             throw file.damaged("it begins after entry " + hard.snapshotIndex() + ", but " + hard.stateFile()
                     + " ends at " + applied);
         }
-        if (term > hard.state().term()) {
-            throw file.damaged("its last entry has term " + term + ", but the current term is "
-                    + hard.state().term());
+        if (term > state.term()) {
+            throw file.damaged("its last entry has term " + term + ", but the current term is " + state.term());
         }
     }
 

@@ -51,12 +51,8 @@ public final class ProgressFile implements AutoCloseable {
             if (index <= state.commit() || index > log.lastIndex() || termAt(log, index) != term) {
                 return log;
             }
-            return new RecoveredLog(
-                    new HardState(state.term(), state.vote(), index),
-                    log.snapshotIndex(),
-                    log.snapshotTerm(),
-                    log.termRuns(),
-                    log.tail());
+            HardState raised = new HardState(state.term(), state.vote(), index);
+            return new RecoveredLog(raised, log.snapshotIndex(), log.snapshotTerm(), log.termRuns(), log.tail());
         }
 
         private static long termAt(RecoveredLog log, long index) {

@@ -28,26 +28,20 @@ final class RestoreTarget implements AutoCloseable {
     private final boolean created;
     private boolean installing;
 
-    private RestoreTarget(Path path, FileChannel lock, boolean created) {
-        this.path = path;
-        this.staging = path.resolve(STAGING);
-        this.lock = lock;
-        this.created = created;
-    }
-
     /**
      * Locks the directory, and creates it if necessary.
      *
      * @param replace whether it may contain a store, or any other files
      * @throws DataDirectoryException if it cannot be used
      */
-    static RestoreTarget open(Path directory, boolean replace) throws IOException {
-        boolean created = !Files.exists(directory);
-        Path path = DataDirectory.prepare(directory);
+    RestoreTarget(Path directory, boolean replace) throws IOException {
+        created = !Files.exists(directory);
+        path = DataDirectory.prepare(directory);
+        staging = path.resolve(STAGING);
         if (!replace) {
             requireUnused(path);
         }
-        return new RestoreTarget(path, DataDirectory.acquire(path), created);
+        lock = DataDirectory.acquire(path);
     }
 
     private static void requireUnused(Path path) throws IOException {

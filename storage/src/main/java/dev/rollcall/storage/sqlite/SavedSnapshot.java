@@ -42,11 +42,14 @@ public final class SavedSnapshot {
     private final @Nullable EtcdSnapshot etcd;
     private final Progress progress;
 
-    private SavedSnapshot(Path path, long stateBytes, @Nullable EtcdSnapshot etcd, Progress progress) {
-        this.etcd = etcd;
-        this.progress = progress;
+    private SavedSnapshot(Path path, boolean checkHash, Progress progress) throws IOException {
         this.path = path;
-        this.stateBytes = stateBytes;
+        this.progress = progress;
+        etcd = EtcdSnapshot.isOne(path) ? EtcdSnapshot.read(path, checkHash, progress) : null;
+        stateBytes = etcd != null ? etcd.sizeBytes() : SnapshotHeader.stateBytes(path);
+        if (etcd == null && checkHash && Files.size(path) > stateBytes) {
+            checkHash();
+        }
     }
 
     /**
@@ -92,15 +95,7 @@ public final class SavedSnapshot {
      * @param progress of this call and of later ones
      */
     public static SavedSnapshot open(Path path, boolean checkHash, Progress progress) throws IOException {
-        if (EtcdSnapshot.isOne(path)) {
-            EtcdSnapshot etcd = EtcdSnapshot.read(path, checkHash, progress);
-            return new SavedSnapshot(path, etcd.sizeBytes(), etcd, progress);
-        }
-        SavedSnapshot snapshot = new SavedSnapshot(path, SnapshotHeader.stateBytes(path), null, progress);
-        if (checkHash && Files.size(path) > snapshot.stateBytes) {
-            snapshot.checkHash();
-        }
-        return snapshot;
+        return new SavedSnapshot(path, checkHash, progress);
     }
 
     /** The content of a snapshot of etcd; null for one of Rollcall. */
@@ -131,10 +126,7 @@ public final class SavedSnapshot {
         try {
             Path copy = scratch.resolve("state-1.db");
             copyTo(copy);
-            long hash;
-            try (FileChannel channel = FileChannel.open(copy, StandardOpenOption.READ)) {
-                hash = StateCopy.checksum(channel);
-            }
+            long hash = checksum(copy);
             try (StateFile file = StateFile.open(copy)) {
                 StateImage image = file.image();
                 return new Summary(hash, image.meta(), verifyRows(image, file.expectedRows()), stateBytes);
@@ -176,7 +168,7 @@ public final class SavedSnapshot {
      * @throws DataDirectoryException if the directory is in use
      */
     public Restored restore(Path directory, Restore settings) throws IOException {
-        try (RestoreTarget target = RestoreTarget.open(directory, settings.replace())) {
+        try (RestoreTarget target = new RestoreTarget(directory, settings.replace())) {
             StateMeta state = build(target.staging(), settings);
             return new Restored(state, target.install());
         } catch (DamagedFileException e) {
@@ -226,10 +218,11 @@ public final class SavedSnapshot {
 
     /** CRC-32C of the whole file or of etcd's buckets, which identifies the snapshot. */
     public long hash() throws IOException {
-        if (etcd != null) {
-            return etcd.contentHash();
-        }
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+        return etcd != null ? etcd.contentHash() : checksum(path);
+    }
+
+    private static long checksum(Path file) throws IOException {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             return StateCopy.checksum(channel);
         }
     }

@@ -108,13 +108,12 @@ final class SqliteFile implements AutoCloseable {
     }
 
     private void configure(FileFormat format, boolean main) throws SQLException {
+        boolean created = false;
         if (main) {
             // Both settings take effect only while the file is empty.
             execute("PRAGMA page_size=" + format.pageSizeBytes());
             execute("PRAGMA auto_vacuum=NONE");
-        }
-        boolean created = main && isEmpty(format);
-        if (main) {
+            created = isEmpty(format);
             // This also converts a copy created by VACUUM INTO, durably.
             execute("PRAGMA journal_mode=WAL");
         }
@@ -240,12 +239,10 @@ final class SqliteFile implements AutoCloseable {
     void commitDurably() throws SQLException {
         connection.commit();
         try {
-            FileChannel synced = wal;
-            if (synced == null) {
-                synced = FileChannel.open(Path.of(path + "-wal"), StandardOpenOption.WRITE);
-                wal = synced;
+            if (wal == null) {
+                wal = FileChannel.open(Path.of(path + "-wal"), StandardOpenOption.WRITE);
             }
-            synced.force(false);
+            wal.force(false);
         } catch (IOException e) {
             throw DiskException.ofSync(path, e);
         }

@@ -33,12 +33,9 @@ final class SqliteLibrary {
      */
     static void useInstalled() {
         try {
-            Path jar = Path.of(DriverManager.getDriver("jdbc:sqlite:")
-                    .getClass()
-                    .getProtectionDomain()
-                    .getCodeSource()
-                    .getLocation()
-                    .toURI());
+            Class<?> driver = DriverManager.getDriver("jdbc:sqlite:").getClass();
+            Path jar = Path.of(
+                    driver.getProtectionDomain().getCodeSource().getLocation().toURI());
             String architecture = System.getProperty("os.arch").replace("amd64", "x86_64");
             String name = System.mapLibraryName("sqlitejdbc");
             Path directory = jar.resolveSibling("sqlite").resolve(architecture);

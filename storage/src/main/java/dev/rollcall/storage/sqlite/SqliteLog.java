@@ -69,7 +69,7 @@ public final class SqliteLog implements LogStore, AutoCloseable {
 
     private final LogFile file;
     private final LogEndFile end;
-    private final LogQueue queue = new LogQueue();
+    private final LogQueue queue = new LogQueue(LogQueue.IDLE_NANOS);
     private final DurableIndex durable;
     private final Map<Long, UUID> peers;
     private final List<MemberRow> initialMembers;
@@ -126,8 +126,7 @@ public final class SqliteLog implements LogStore, AutoCloseable {
 
     /** Cluster that the log belongs to; 0 before the first start. */
     long cluster() {
-        MemberIdentity owner = identity();
-        return owner == null ? 0 : owner.clusterId();
+        return file.hard().clusterId();
     }
 
     /** Members at the beginning of the log; empty if the log was not created by {@link #initialize}. Any thread. */
@@ -171,7 +170,7 @@ public final class SqliteLog implements LogStore, AutoCloseable {
         requireNotStarted();
         LogWrite write = new LogWrite(0, new HardState(last.term(), vote, last.index()), List.of(last));
         durable.submitted(write);
-        file.write(List.of(write));
+        file.write(List.of(write), this::fileOf);
         file.commit();
         end.durable(file);
         durable.durable(write.seq(), file.lastIndex());

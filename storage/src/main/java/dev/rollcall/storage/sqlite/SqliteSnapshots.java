@@ -201,16 +201,14 @@ public final class SqliteSnapshots implements SnapshotStore, AutoCloseable {
                 }
                 dropCopy();
                 long began = System.nanoTime();
-                StateCopy made = createCopy(upTo);
-                copy = made;
+                StateCopy created = createCopy(upTo);
+                copy = created;
                 lastCopyFailed = false;
+                SnapshotMeta made = created.snapshot();
                 counts.bytes(Step.COPY, made.sizeBytes());
                 counts.done(Step.COPY, began);
-                LOG.info(
-                        "copied the state at entry {} for a follower: {} bytes",
-                        made.snapshot().index(),
-                        made.sizeBytes());
-                reports().prepared(made.snapshot());
+                LOG.info("copied the state at entry {} for a follower: {} bytes", made.index(), made.sizeBytes());
+                reports().prepared(made);
             } catch (IOException e) {
                 // Consensus retries, so only the first failure is logged as a warning.
                 LOG.atLevel(lastCopyFailed ? Level.DEBUG : Level.WARN)
@@ -308,9 +306,8 @@ public final class SqliteSnapshots implements SnapshotStore, AutoCloseable {
      */
     public long retainedLogIndex() {
         StateCopy kept = copy;
-        boolean useful =
-                kept != null && retained && log.tailStart() <= kept.snapshot().index();
-        return useful && kept != null ? kept.snapshot().index() : Long.MAX_VALUE;
+        long index = kept != null && retained ? kept.snapshot().index() : Long.MAX_VALUE;
+        return log.tailStart() <= index ? index : Long.MAX_VALUE;
     }
 
     private void dropCopy() throws IOException {

@@ -50,7 +50,6 @@ public final class SqliteState implements ValueLoader, AutoCloseable {
     private final StateQueue queue;
     private final DiskFullRetry space;
     private final CheckpointCoordinator checkpoints;
-    private final Checkpointer.Target checkpointTarget;
     private final Object flushes = new Object();
     private final AtomicReference<@Nullable Defragmentation> defragmentation = new AtomicReference<>();
     private StateFile file;
@@ -67,12 +66,11 @@ public final class SqliteState implements ValueLoader, AutoCloseable {
     private SqliteState(StateFile file, DiskSpace space, LongSupplier durableIndex) {
         this.file = file;
         path = file.path();
-        queue = new StateQueue(durableIndex, space.pendingBytes(StateQueue.BYTES_MAX));
+        queue = new StateQueue(durableIndex, space.pendingBytes(StateQueue.BYTES_MAX), LogQueue.IDLE_NANOS);
         this.space = new DiskFullRetry(space, queue::closed);
         readers = new ValueReaders(path);
         checkpoints = new CheckpointCoordinator(
                 space.walFrames(CHECKPOINT_FRAMES, StateFile.FORMAT.pageSizeBytes()), queue::wakeUp);
-        checkpointTarget = new Checkpointer.Target(this::path, StateFile.FORMAT, checkpoints);
         size = file.size();
     }
 
@@ -274,7 +272,7 @@ public final class SqliteState implements ValueLoader, AutoCloseable {
     }
 
     Checkpointer.Target checkpoints() {
-        return checkpointTarget;
+        return new Checkpointer.Target(this::path, StateFile.FORMAT, checkpoints);
     }
 
     /**
@@ -340,10 +338,7 @@ public final class SqliteState implements ValueLoader, AutoCloseable {
 
     /** Returns false if the file was closed while the disk was full. */
     private boolean flush(List<StateBatch> batches, Flushed flushed) {
-        int rows = 0;
-        for (StateBatch batch : batches) {
-            rows += batch.rows().size();
-        }
+        int rows = batches.stream().mapToInt(batch -> batch.rows().size()).sum();
         StateMeta meta = batches.get(batches.size() - 1).meta();
         long began = System.nanoTime();
         if (!space.retryWhileFull(() -> file.flush(batches), this::onDiskFull)) {

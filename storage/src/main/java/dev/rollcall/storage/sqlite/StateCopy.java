@@ -4,6 +4,7 @@ import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.member.MemberTable;
+import dev.rollcall.storage.row.StateMeta;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -119,7 +120,7 @@ public final class StateCopy implements AutoCloseable {
             return open(target, task);
         } catch (DamagedFileException e) {
             Files.deleteIfExists(target);
-            throw e.ofSource(source);
+            throw new DamagedFileException(source, e.problem(), e);
         } catch (SQLException | RuntimeException e) {
             Files.deleteIfExists(target);
             throw new IOException("copying " + source + " to " + target + ": " + e.getMessage(), e);
@@ -146,12 +147,9 @@ public final class StateCopy implements AutoCloseable {
         // it.
         FileChannel channel = FileChannel.open(path, StandardOpenOption.READ);
         try {
+            StateMeta meta = image.meta();
             SnapshotMeta snapshot = new SnapshotMeta(
-                    image.meta().applied(),
-                    image.meta().term(),
-                    members.membership(),
-                    channel.size(),
-                    checksum(channel));
+                    meta.applied(), meta.term(), members.membership(), channel.size(), checksum(channel));
             return new StateCopy(path, snapshot, channel);
         } catch (IOException | RuntimeException e) {
             channel.close();

@@ -230,11 +230,8 @@ final class StateFile implements AutoCloseable {
         for (AlarmRow row : batch.alarms().cleared()) {
             delete(StateTable.ALARM, StateRows.columns(row));
         }
-        for (MemberRow row : batch.members().written()) {
+        for (MemberRow row : batch.members()) {
             put(StateTable.MEMBER, StateRows.columns(row));
-        }
-        for (long id : batch.members().deleted()) {
-            delete(StateTable.MEMBER, id);
         }
         if (!batch.auth().isEmpty()) {
             file.execute("PRAGMA user_version=" + FORMAT.version());

@@ -47,12 +47,10 @@ final class StateFileImage {
             return alarm;
         });
         List<MemberRow> members = file.all(StateTable.MEMBER.selectAll, row -> {
-            MemberRow member = new MemberRow(
-                    row.getLong(1),
-                    row.getString(2),
-                    MemberRole.of(row.getInt(3)),
-                    StateRows.urls(row.getString(4)),
-                    StateRows.urls(row.getString(5)));
+            MemberRole role = MemberRole.of(row.getInt(3));
+            List<String> peerUrls = StateRows.urls(row.getString(4));
+            List<String> clientUrls = StateRows.urls(row.getString(5));
+            MemberRow member = new MemberRow(row.getLong(1), row.getString(2), role, peerUrls, clientUrls);
             verify(StateTable.MEMBER, row, "member " + member.id(), StateRows.columns(member));
             return member;
         });
@@ -133,23 +131,17 @@ final class StateFileImage {
             file.verify(row, "the meta row at index " + read.applied(), StateRows.columns(read));
             return read;
         });
-        if (known != null) {
-            return known;
-        }
-        if (file.number("SELECT EXISTS(SELECT 1 FROM kv)") != 0) {
+        if (known == null && file.number("SELECT EXISTS(SELECT 1 FROM kv)") != 0) {
             throw file.damaged("it has rows, but no meta row");
         }
-        return StateMeta.EMPTY;
+        return known == null ? StateMeta.EMPTY : known;
     }
 
     private RowCountChecksum readChecksum() throws SQLException {
         RowCountChecksum known = RowCountChecksum.read(file);
-        if (known != null) {
-            return known;
-        }
-        if (!meta.equals(StateMeta.EMPTY)) {
+        if (known == null && !meta.equals(StateMeta.EMPTY)) {
             throw file.damaged("the row count is missing");
         }
-        return RowCountChecksum.empty();
+        return known == null ? RowCountChecksum.empty() : known;
     }
 }

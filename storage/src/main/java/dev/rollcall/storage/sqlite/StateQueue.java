@@ -64,12 +64,10 @@ final class StateQueue {
     private volatile boolean closed;
     private volatile boolean failed;
 
-    /** @param bytesMax most bytes in the queue; a larger batch must be alone in it */
-    StateQueue(LongSupplier durableIndex, long bytesMax) {
-        this(durableIndex, bytesMax, LogQueue.IDLE_NANOS);
-    }
-
-    /** @param idleNanos time without a batch after which the queue is idle */
+    /**
+     * @param bytesMax most bytes in the queue; a larger batch must be alone in it
+     * @param idleNanos time without a batch after which the queue is idle
+     */
     StateQueue(LongSupplier durableIndex, long bytesMax, long idleNanos) {
         this.idleNanos = idleNanos;
         this.durableIndex = durableIndex;
@@ -221,13 +219,11 @@ final class StateQueue {
     private List<StateBatch> takeDurable(long durable) {
         List<StateBatch> taken = new ArrayList<>();
         long rows = 0;
-        for (Waiting next = waiting.peek();
-                next != null
-                        && next.batch().meta().applied() <= durable
-                        && (taken.isEmpty()
-                                || (rows + next.rows() <= FLUSH_ROWS_MAX
-                                        && takenBytes + next.bytes() <= flushBytesMax));
-                next = waiting.peek()) {
+        for (Waiting next = waiting.peek(); next != null; next = waiting.peek()) {
+            boolean fits = rows + next.rows() <= FLUSH_ROWS_MAX && takenBytes + next.bytes() <= flushBytesMax;
+            if (next.batch().meta().applied() > durable || (!fits && !taken.isEmpty())) {
+                break;
+            }
             waiting.remove();
             taken.add(next.batch());
             rows += next.rows();

@@ -41,7 +41,7 @@ public final class MemoryStateFile implements ValueLoader {
         batch.leases().written().forEach(lease -> leases.put(lease.id(), lease));
         batch.alarms().cleared().forEach(alarm -> alarms.remove(alarm.toString()));
         batch.alarms().raised().forEach(alarm -> alarms.put(alarm.toString(), alarm));
-        batch.members().written().forEach(member -> members.put(member.id(), member));
+        batch.members().forEach(member -> members.put(member.id(), member));
         for (AuthRow row : batch.auth()) {
             auth.remove(row.kind() + row.name());
             if (row.data() != null) {

@@ -17,7 +17,10 @@ public final class StateHash {
                         state.alarms().rows(),
                         state.members().rows(),
                         state.members().removed(),
-                        state.auth().rows().hashCode())
+                        state.auth().state().enabled(),
+                        state.auth().state().revision(),
+                        state.auth().state().users().hashCode(),
+                        state.auth().state().roles().hashCode())
                 .toString()
                 .hashCode();
     }

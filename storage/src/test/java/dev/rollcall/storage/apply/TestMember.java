@@ -57,7 +57,7 @@ public final class TestMember {
         this.file = file;
         this.limits = limits;
         this.maxChanges = maxChanges;
-        this.state = ReplicatedState.recover(file.image(), file, limits, maxChanges);
+        this.state = new ReplicatedState(file.image(), file, limits, maxChanges);
         replay();
     }
 
@@ -241,7 +241,7 @@ public final class TestMember {
     /** Crashes and restarts from file and log. */
     void restart() {
         unwritten.clear();
-        state = ReplicatedState.recover(file.image(), file, limits, maxChanges);
+        state = new ReplicatedState(file.image(), file, limits, maxChanges);
         replay();
     }
 

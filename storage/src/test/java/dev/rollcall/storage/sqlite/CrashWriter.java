@@ -125,7 +125,7 @@ final class CrashWriter implements SqliteLog.Completions {
                         List.of(row), index > ROWS_KEPT ? new long[] {KvRow.rowId(index - ROWS_KEPT, 0)} : new long[0]),
                 new StateBatch.Changes<>(List.of(), new long[0]),
                 new StateBatch.Alarms(List.of(), List.of()),
-                new StateBatch.Changes<>(List.of(), new long[0]),
+                List.of(),
                 List.of());
     }
 

@@ -169,7 +169,7 @@ class DefragmentTest {
     void abortsWhenQueueIsCongested() throws Exception {
         int hash = StateHash.of(member.state);
         SqliteState file = member.file;
-        StateQueue congested = new StateQueue(() -> Long.MAX_VALUE, StateQueue.BYTES_MAX);
+        StateQueue congested = new StateQueue(() -> Long.MAX_VALUE, StateQueue.BYTES_MAX, LogQueue.IDLE_NANOS);
         congested.close();
         Defragmentation wanted = new Defragmentation(member.log);
         StateFile old = StateFile.open(file.path());

@@ -5,6 +5,7 @@ import static dev.rollcall.storage.sqlite.LogFixtures.entry;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
@@ -42,7 +43,9 @@ class LogDamageTest {
         try (DataDirectory directory = DataDirectory.open(closed)) {
             LogFile file = directory.log();
             for (int i = 1; i <= COMMITS; i++) {
-                file.write(List.of(new LogWrite(i, new HardState(1, 1, i - 1), entries(i, i, 1))));
+                file.write(
+                        List.of(new LogWrite(i, new HardState(1, 1, i - 1), entries(i, i, 1))),
+                        snapshot -> fail("no snapshot"));
                 file.commit();
             }
             Files.copy(closed.resolve("log.db"), crashed.resolve("log.db"));

@@ -19,7 +19,7 @@ class LogQueueTest {
     private final byte[] data = new byte
             [WRITE_BYTES - LogQueue.WRITE_OVERHEAD_BYTES - new Entry(1, 1, EntryKind.NORMAL, new byte[0]).sizeBytes()];
 
-    private final LogQueue queue = new LogQueue();
+    private final LogQueue queue = new LogQueue(LogQueue.IDLE_NANOS);
 
     private LogWrite write(int seq, byte[] bytes) {
         return new LogWrite(seq, null, List.of(new Entry(seq, 1, EntryKind.NORMAL, bytes)));

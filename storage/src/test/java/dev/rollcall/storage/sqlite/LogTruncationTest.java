@@ -3,6 +3,7 @@ package dev.rollcall.storage.sqlite;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.HardState;
@@ -196,7 +197,9 @@ class LogTruncationTest {
         List<Long> seen = new ArrayList<>();
         try (LogFile file = LogFile.open(path.resolveSibling("tail.db"), 16 << 20)) {
             for (long index = 1; index <= 30; index++) {
-                file.write(List.of(new LogWrite(index, null, null, List.of(LogFixtures.large(index, 1, 1 << 20)))));
+                file.write(
+                        List.of(new LogWrite(index, null, null, List.of(LogFixtures.large(index, 1, 1 << 20)))),
+                        snapshot -> fail("no snapshot"));
                 file.commit();
                 seen.add(file.tailStart());
             }

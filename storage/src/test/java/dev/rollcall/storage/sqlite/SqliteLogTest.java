@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
@@ -179,10 +180,12 @@ class SqliteLogTest {
     void resolvesConflictsWithinGroupInOrder() {
         log.close();
         LogFile file = directory.log();
-        file.write(List.of(
-                LogFixtures.write(1, 1, entries(1, 6, 1)),
-                LogFixtures.write(2, 2, entries(4, 5, 2)),
-                LogFixtures.write(3, 3, entries(5, 8, 3))));
+        file.write(
+                List.of(
+                        LogFixtures.write(1, 1, entries(1, 6, 1)),
+                        LogFixtures.write(2, 2, entries(4, 5, 2)),
+                        LogFixtures.write(3, 3, entries(5, 8, 3))),
+                snapshot -> fail("no snapshot"));
         file.commit();
 
         List<Entry> expected = new ArrayList<>(entries(1, 3, 1));
@@ -195,7 +198,7 @@ class SqliteLogTest {
     void hardStateAndEntriesAreOneTransaction() {
         log.close();
         LogFile file = directory.log();
-        file.write(List.of(LogFixtures.write(1, 5, entries(1, 3, 5))));
+        file.write(List.of(LogFixtures.write(1, 5, entries(1, 3, 5))), snapshot -> fail("no snapshot"));
         // Not committed, as after a crash in between.
 
         RecoveredLog recovered = reopen(0);

@@ -113,23 +113,21 @@ class SqliteStateTest {
                 new long[0],
                 List.of(new AlarmRow(5, 1), new AlarmRow(5, 2)),
                 List.of(),
-                List.of(member, odd, new MemberRow(7, "gone", MemberRole.VOTER, List.of(), List.of())),
-                new long[0]));
+                List.of(member, odd, new MemberRow(7, "gone", MemberRole.VOTER, List.of(), List.of()))));
         state.submit(StateFixtures.tables(
                 2,
                 List.of(new LeaseRow(11, 61, 2)),
                 new long[] {10},
                 List.of(),
                 List.of(new AlarmRow(5, 1)),
-                List.of(),
-                new long[] {7}));
+                List.of(MemberRow.removed(7))));
 
         StateImage image = reopen();
 
         assertEquals(new StateMeta(2, 2, 3, 5, 4), image.meta());
         assertEquals(List.of(new LeaseRow(-3, 5, 1), new LeaseRow(11, 61, 2)), image.leases());
         assertEquals(List.of(new AlarmRow(5, 2)), image.alarms());
-        assertEquals(List.of(member, odd), image.members());
+        assertEquals(List.of(member, odd, MemberRow.removed(7)), image.members());
     }
 
     @Test
@@ -187,7 +185,7 @@ class SqliteStateTest {
                 new StateBatch.Changes<>(List.of(), new long[0]),
                 new StateBatch.Changes<>(List.of(), new long[0]),
                 new StateBatch.Alarms(List.of(), List.of()),
-                new StateBatch.Changes<>(List.of(member), new long[0]),
+                List.of(member),
                 List.of());
         state.submit(bootstrap);
 

@@ -42,7 +42,7 @@ final class StateFixtures {
                 new StateBatch.Changes<>(rows, deleted),
                 new StateBatch.Changes<>(List.of(), NONE),
                 new StateBatch.Alarms(List.of(), List.of()),
-                new StateBatch.Changes<>(List.of(), NONE),
+                List.of(),
                 List.of());
     }
 
@@ -52,15 +52,14 @@ final class StateFixtures {
             long[] deletedLeases,
             List<AlarmRow> alarms,
             List<AlarmRow> deletedAlarms,
-            List<MemberRow> members,
-            long[] deletedMembers) {
+            List<MemberRow> members) {
         return new StateBatch(
                 index,
                 new StateMeta(index, 2, index + 1, 5, 4),
                 new StateBatch.Changes<>(List.of(), NONE),
                 new StateBatch.Changes<>(leases, deletedLeases),
                 new StateBatch.Alarms(alarms, deletedAlarms),
-                new StateBatch.Changes<>(members, deletedMembers),
+                members,
                 List.of());
     }
 

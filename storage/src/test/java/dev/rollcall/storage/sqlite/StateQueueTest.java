@@ -16,7 +16,7 @@ class StateQueueTest {
     private static final int BYTES_MAX = 100_000;
     private static final String VALUE = "v".repeat(10_000);
 
-    private final StateQueue queue = new StateQueue(() -> Long.MAX_VALUE, BYTES_MAX);
+    private final StateQueue queue = new StateQueue(() -> Long.MAX_VALUE, BYTES_MAX, LogQueue.IDLE_NANOS);
 
     /** The WAL must have space for a whole flush. */
     @Test
