@@ -18,7 +18,6 @@ import dev.rollcall.agent.etcd.common.LeaderMonitor;
 import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.Quota;
-import dev.rollcall.agent.etcd.common.ReadBudget;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.ServedStream;
@@ -87,51 +86,39 @@ public final class MemberBackend implements Backend, AutoCloseable {
         }
     }
 
-    private final Vertx vertx;
     private final MemberComponents parts;
-    private final EtcdLimits limits;
-    private final ResponseHeaders headers;
     private final SharedComponents shared;
     private final KvService kv;
     private final LeaseService leases;
     private final ClusterService cluster;
     private final MaintenanceService maintenance;
     private final Authentication authentication;
-    private final Access access;
     private final AuthService auth;
     private final AccessService identities;
     private final Map<Thread, EventLoopState> loops = new ConcurrentHashMap<>();
-    private final OpenStreams openStreams;
-    private final ReadWorkers readWorkers;
     private final ReadWorkers hashWorkers;
-    private final LargeResponses responses;
     private final Runnable unsubscribe;
     private volatile boolean closed;
 
     public MemberBackend(Vertx vertx, MemberComponents parts, EtcdLimits limits, MemberConfig.Auth authOptions) {
-        this.vertx = vertx;
         this.parts = parts;
-        this.limits = limits;
-        this.headers = new ResponseHeaders(parts.info());
-        this.openStreams = new OpenStreams(limits.streamBytes());
-        this.readWorkers = new ReadWorkers(
-                vertx,
-                "reads",
-                READ_THREADS,
-                limits.pendingReads(),
-                limits.requestTimeoutMs(),
-                limits.readResponseBytes());
+        long waitMs = limits.requestTimeoutMs();
+        ReadWorkers reads = new ReadWorkers(
+                vertx, "reads", READ_THREADS, limits.pendingReads(), waitMs, limits.readResponseBytes());
         this.hashWorkers = new ReadWorkers(vertx, "hashes", 1, HASHES_MAX, HASH_WAIT_MS, 0);
         this.authentication = new Authentication(vertx, parts, authOptions, limits, this::authChanged);
-        this.access = authentication.access();
-        this.responses = new LargeResponses(vertx, readWorkers, limits, LargeResponses.STALL_MS);
+        Access access = authentication.access();
+        ResponseHeaders headers = new ResponseHeaders(parts.info());
+        LargeResponses responses = new LargeResponses(vertx, reads, limits, LargeResponses.STALL_MS);
         Writes writes = new Writes(parts, access, headers, limits, responses);
         Quota quota = new Quota(parts.info(), parts.store(), parts.proposer(), access);
-        this.shared = new SharedComponents(parts, limits, headers, access, writes, quota, readWorkers, responses);
-        this.kv = new KvService(vertx, shared);
+        OpenStreams streams = new OpenStreams(limits.streamBytes());
+        this.shared =
+                new SharedComponents(vertx, parts, limits, headers, access, writes, quota, reads, responses, streams);
+        this.kv = new KvService(shared);
         this.leases = new LeaseService(shared);
-        this.cluster = new ClusterService(shared, openStreams);
-        this.maintenance = new MaintenanceService(vertx, shared, hashWorkers);
+        this.cluster = new ClusterService(shared);
+        this.maintenance = new MaintenanceService(shared, hashWorkers);
         this.auth = authentication.service(shared);
         this.identities = new AccessService(shared, auth);
         this.unsubscribe = parts.committedLog().onPublished(this::published);
@@ -158,13 +145,8 @@ public final class MemberBackend implements Backend, AutoCloseable {
         } catch (RuntimeException e) {
             return Future.failedFuture(Failures.asEtcd(e));
         }
-        return response.recover(failure -> {
-            EtcdException error = Failures.asEtcd(failure);
-            if (ReadBudget.isTooLarge(error)) {
-                responses.report(context, "a call of " + method.method(), error.text());
-            }
-            return Future.failedFuture(error);
-        });
+        return response.recover(
+                failure -> Future.failedFuture(shared.responses().errorOf(method, context, failure)));
     }
 
     /** Checks calls that require a role or a login, and no permission for keys. Source: etcd, {@code v3rpc/maintenance.go}. */
@@ -180,8 +162,8 @@ public final class MemberBackend implements Backend, AutoCloseable {
                     HASH,
                     HASH_KV,
                     DOWNGRADE,
-                    SNAPSHOT -> access.requireRoot(context);
-            case STATUS, MEMBER_LIST -> access.requireUser(context);
+                    SNAPSHOT -> shared.access().requireRoot(context);
+            case STATUS, MEMBER_LIST -> shared.access().requireUser(context);
             default -> {
                 // The services check calls that depend on keys.
             }
@@ -264,13 +246,14 @@ public final class MemberBackend implements Backend, AutoCloseable {
             }
             // The followers of a crashed leader give it up at once, when its watchers arrive. Those of etcd still take
             // it for the leader then, and accept them.
-            checkServing(context.requireLeader() && !parts.info().hadLeaderWithin(limits.electionGraceMs()));
+            long graceMs = shared.limits().electionGraceMs();
+            checkServing(context.requireLeader() && !parts.info().hadLeaderWithin(graceMs));
             if (method != EtcdMethod.SNAPSHOT) {
                 checkNotLearner();
             }
             if (behind) {
                 return new QueuedStream(
-                        openStreams, sink, shared.awaitReadIndex(context), () -> open(method, context, sink, false));
+                        openStreams(), sink, shared.awaitReadIndex(context), () -> open(method, context, sink, false));
             }
             checkAccess(method, context);
         } catch (EtcdException e) {
@@ -282,10 +265,10 @@ public final class MemberBackend implements Backend, AutoCloseable {
     private StreamCall serve(EtcdMethod method, CallContext context, StreamSink sink) {
         EventLoopState loop = loop();
         ServedStream stream = switch (method) {
-            case WATCH -> new WatchStream(vertx, loop.watches(), shared, openStreams, context, sink);
-            case RANGE_STREAM -> new RangeStream(vertx.getOrCreateContext(), shared, context, sink);
-            case LEASE_KEEP_ALIVE -> new KeepAliveStream(shared, openStreams, context, sink);
-            case SNAPSHOT -> new SnapshotStream(vertx, parts.copies(), sink);
+            case WATCH -> new WatchStream(loop.watches(), shared, context, sink);
+            case RANGE_STREAM -> new RangeStream(shared, context, sink);
+            case LEASE_KEEP_ALIVE -> new KeepAliveStream(shared, context, sink);
+            case SNAPSHOT -> new SnapshotStream(shared.vertx(), parts.copies(), sink);
             default -> throw new IllegalArgumentException(method + " is not a stream");
         };
         if (context.requireLeader()) {
@@ -300,21 +283,14 @@ public final class MemberBackend implements Backend, AutoCloseable {
 
     /** Ends the stream with an error, after the caller has received the returned object. */
     private StreamCall refuse(StreamSink sink, EtcdException error) {
-        RefusedStream stream = new RefusedStream(sink);
-        vertx.getOrCreateContext().runOnContext(nothing -> stream.end(error));
+        ServedStream stream = new ServedStream(sink) {
+            @Override
+            protected void receive(byte[] message) {
+                // The error is already scheduled.
+            }
+        };
+        shared.vertx().getOrCreateContext().runOnContext(nothing -> stream.end(error));
         return stream;
-    }
-
-    private static final class RefusedStream extends ServedStream {
-
-        RefusedStream(StreamSink sink) {
-            super(sink);
-        }
-
-        @Override
-        public void message(byte[] message) {
-            // The error is already scheduled.
-        }
     }
 
     /** State of the current event loop. The key is the thread, because one event loop has many contexts. */
@@ -322,20 +298,17 @@ public final class MemberBackend implements Backend, AutoCloseable {
         if (!Context.isOnEventLoopThread()) {
             throw new IllegalStateException("a stream must be opened on an event loop");
         }
-        Context context = vertx.getOrCreateContext();
-        int step = limits.watch().stepRevisions();
-        return loops.computeIfAbsent(
-                Thread.currentThread(),
-                thread -> new EventLoopState(
-                        context,
-                        new WatchHub(vertx, context, parts.store().kv(), readWorkers, step),
-                        new LeaderMonitor(vertx, parts.info(), limits.leaderlessMs()),
-                        new HashSet<>()));
+        return loops.computeIfAbsent(Thread.currentThread(), thread -> {
+            Context context = shared.vertx().getOrCreateContext();
+            int step = shared.limits().watch().stepRevisions();
+            WatchHub watches = new WatchHub(context, parts.store().kv(), shared.workers(), step);
+            return new EventLoopState(context, watches, new LeaderMonitor(shared), new HashSet<>());
+        });
     }
 
     /** Open streams and their memory. */
     public OpenStreams openStreams() {
-        return openStreams;
+        return shared.openStreams();
     }
 
     /** Authentication of clients. */
@@ -352,17 +325,17 @@ public final class MemberBackend implements Backend, AutoCloseable {
 
     /** Number of running and queued heavy reads. */
     public int heavyReads() {
-        return readWorkers.pending() + hashWorkers.pending();
+        return shared.workers().pending() + hashWorkers.pending();
     }
 
     /** Memory held by the responses of heavy reads. */
     public long heavyReadBytes() {
-        return readWorkers.responseBytes();
+        return shared.workers().responseBytes();
     }
 
     /** Responses that are sent in parts. */
     public LargeResponses largeResponses() {
-        return responses;
+        return shared.responses();
     }
 
     /** Refuses further calls and ends all streams. Any thread; may be called again. */

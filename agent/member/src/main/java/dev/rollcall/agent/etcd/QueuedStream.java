@@ -32,16 +32,14 @@ final class QueuedStream extends ServedStream {
     QueuedStream(OpenStreams openStreams, StreamSink sink, Future<Void> ready, Supplier<StreamCall> open) {
         super(sink);
         this.openStreams = openStreams;
-        ready.onComplete(
-                now -> {
-                    if (!ended()) {
-                        open(open.get());
-                    }
-                },
-                failure -> end(Failures.asEtcd(failure)));
+        ready.onComplete(now -> open(open), failure -> end(Failures.asEtcd(failure)));
     }
 
-    private void open(StreamCall stream) {
+    private void open(Supplier<StreamCall> open) {
+        if (ended()) {
+            return;
+        }
+        StreamCall stream = open.get();
         opened = stream;
         while (!messages.isEmpty()) {
             stream.message(remove());
@@ -58,11 +56,10 @@ final class QueuedStream extends ServedStream {
     }
 
     @Override
-    public void message(byte[] message) {
-        StreamCall stream = opened;
-        if (stream != null) {
-            stream.message(message);
-        } else if (!ended() && openStreams.reserve(MESSAGE_BYTES + message.length)) {
+    protected void receive(byte[] message) {
+        if (opened != null) {
+            opened.message(message);
+        } else if (openStreams.reserve(MESSAGE_BYTES + message.length)) {
             messages.add(message);
         } else {
             end(EtcdError.TOO_MANY_REQUESTS.exception());
@@ -72,9 +69,8 @@ final class QueuedStream extends ServedStream {
     @Override
     public void halfClose() {
         halfClosed = true;
-        StreamCall stream = opened;
-        if (stream != null) {
-            stream.halfClose();
+        if (opened != null) {
+            opened.halfClose();
         }
     }
 
@@ -83,9 +79,8 @@ final class QueuedStream extends ServedStream {
         while (!messages.isEmpty()) {
             remove();
         }
-        StreamCall stream = opened;
-        if (stream != null) {
-            stream.cancel();
+        if (opened != null) {
+            opened.cancel();
         }
     }
 }

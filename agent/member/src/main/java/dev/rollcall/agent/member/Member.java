@@ -32,14 +32,12 @@ import dev.rollcall.agent.member.membership.MemberPublisher;
 import dev.rollcall.agent.member.membership.MemberRemoval;
 import dev.rollcall.agent.member.membership.StartupProgress;
 import dev.rollcall.agent.member.membership.StoreIdentity;
-import dev.rollcall.agent.peer.DirectoryBindings;
 import dev.rollcall.agent.peer.PeerIdentity;
 import dev.rollcall.agent.peer.PeerTls;
 import dev.rollcall.agent.peer.Peers;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.raft.core.RaftConfig;
 import dev.rollcall.raft.core.Role;
-import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.raft.driver.RaftDriver;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.ReplicatedState;
@@ -49,13 +47,11 @@ import dev.rollcall.storage.row.StateMeta;
 import dev.rollcall.storage.sqlite.DiskSpace;
 import dev.rollcall.storage.sqlite.ProgressFile;
 import dev.rollcall.storage.sqlite.SnapshotCounts;
-import dev.rollcall.storage.sqlite.SqliteLog;
 import dev.rollcall.storage.sqlite.SqliteSnapshots;
 import dev.rollcall.storage.sqlite.SqliteState;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -138,7 +134,7 @@ public final class Member {
         this.leases = new LeaderLeases(state.lessor(), this::expire);
         this.address = new MemberAddress(config, state.members(), self, files.addresses());
         this.table = new LocalMemberTable(files, address, this::readIndex);
-        this.removal = new MemberRemoval(vertx, "member " + Long.toHexString(self), files.log(), events);
+        this.removal = new MemberRemoval(vertx, self, files.log(), events);
         this.snapshots = new SqliteSnapshots(
                 files.directory(),
                 files.log(),
@@ -156,25 +152,20 @@ public final class Member {
                 applyLoop,
                 snapshots,
                 config.limits().quotaBackendBytes(),
-                this::withoutSupportFor,
+                kind -> peers().withoutSupportFor(kind),
                 this::plannedChange);
         this.progress = new AppliedProgress(ProgressFile.open(files.directory()), info);
-        this.peers = new Peers(
-                vertx,
-                new PeerIdentity(
-                        files.identity().clusterId(), self, files.directory().directoryId()),
-                new PeerTls(config.peerTls(), config.peerAddresses(), this::knownPeerUrls),
-                bindings(files.log()),
-                table,
-                new PeerInbox(consensus, this::proposer, this::leaseClock, () -> removal, events),
-                Peers.HANDSHAKE_TIMEOUT_MS);
+        PeerIdentity identity =
+                new PeerIdentity(info.clusterId(), self, files.directory().directoryId());
+        PeerTls tls = new PeerTls(config.peerTls(), config.peerAddresses(), this::knownPeerUrls);
+        PeerInbox inbox = new PeerInbox(consensus, this::proposer, this::leaseClock, () -> removal, events);
+        this.peers = new Peers(vertx, identity, tls, table, inbox, Peers.HANDSHAKE_TIMEOUT_MS);
         this.reads = new LinearizableReads(timeoutMs, consensus, applyLoop);
         this.proposals = new Proposals(self, timeoutMs, heap.commandBytes(), consensus, peers, info, responseMemory);
         this.leaseRouter = new LeaseRouter(timeoutMs, consensus, peers, reads, leases);
         this.leadershipTransfer = new LeadershipTransfer(self, timeoutMs, consensus, state.members());
         this.autopilot = new Autopilot(vertx, config, consensus::status, state, proposals::changeMembers);
-        this.publisher =
-                new MemberPublisher(vertx, config.name(), address, peers, self, state.members(), reads, proposals);
+        this.publisher = new MemberPublisher(vertx, address, peers, reads, proposals);
         this.spaceAlarm = new NoSpaceAlarm(vertx, files.directory().space(), state.alarms(), self, proposals);
         ChangeChecks checks = new ChangeChecks(
                 self,
@@ -183,23 +174,10 @@ public final class Member {
                 config.limits().maxLearners(),
                 peer -> peers.isConnectedFor(peer, 0),
                 peer -> peers.isConnectedFor(peer, HEALTHY_AFTER_NANOS));
+        LogTruncation truncation = new LogTruncation(config.snapshots(), files, consensus, snapshots);
         consensus.connect(
-                driver(self),
-                peers,
-                applyLoop,
-                reads,
-                new MemberChanges(checks, events),
-                List.of(
-                        proposals,
-                        leaseRouter,
-                        leadershipTransfer,
-                        heartbeats,
-                        new LogTruncation(
-                                config.snapshots(),
-                                files.log(),
-                                files::file,
-                                consensus::driver,
-                                snapshots::retainedLogIndex)));
+                new Consensus.Parts(driver(self), peers, applyLoop, reads, new MemberChanges(checks, events)),
+                List.of(proposals, leaseRouter, leadershipTransfer, heartbeats, truncation));
     }
 
     /** Includes those of the flags: a member that was removed asks for the cluster's state before it rejoins. */
@@ -211,13 +189,9 @@ public final class Member {
     /** Runs on the apply thread. */
     private void membersChanged() {
         peers.members(table.peerUrls());
-        if (table.isSelfRemoved()) {
+        if (table.wasRemoved(info.memberId())) {
             removal.removed("found in its own log");
         }
-    }
-
-    private List<Long> withoutSupportFor(CommandKind kind) {
-        return peers.withoutSupportFor(kind);
     }
 
     private String plannedChange() {
@@ -240,20 +214,6 @@ public final class Member {
                 consensus,
                 snapshots,
                 new SplittableRandom(UUID.randomUUID().getLeastSignificantBits()));
-    }
-
-    private static DirectoryBindings bindings(SqliteLog store) {
-        return new DirectoryBindings() {
-            @Override
-            public Map<Long, UUID> bound() {
-                return store.boundDirectories();
-            }
-
-            @Override
-            public void bind(long member, UUID directory) {
-                store.bind(member, directory);
-            }
-        };
     }
 
     private void expire(byte[] body, long term) {
@@ -405,9 +365,8 @@ public final class Member {
 
     /** Makes another voter the leader if this member is. Blocks for at most an election timeout. */
     public void transferLeadership() {
-        SoftState now = info.soft();
-        if (now.role() != Role.LEADER
-                || files.state().members().membership().voters().size() < 2) {
+        if (info.soft().role() != Role.LEADER
+                || state().members().membership().voters().size() < 2) {
             return;
         }
         consensus.post(() -> consensus.driver().transferLeadership(0));

@@ -58,8 +58,9 @@ public final class ClusterInfoRequest {
             plain.connect(new InetSocketAddress(address, url.port()), CONNECT_TIMEOUT_MS);
             plain.setSoTimeout(RESPONSE_TIMEOUT_MS);
             Socket socket = tls.connected(plain, url);
-            socket.getOutputStream()
-                    .write(Frames.of(FrameType.CLUSTER_INFO_REQUEST, encode()).getBytes());
+            byte[] payload = Buffer.buffer().appendInt(MAGIC).getBytes();
+            Buffer request = Frames.of(FrameType.CLUSTER_INFO_REQUEST, payload);
+            socket.getOutputStream().write(request.getBytes());
             Response response = read(socket.getInputStream());
             if (response.type() == FrameType.REFUSED) {
                 throw new IOException(
@@ -90,10 +91,6 @@ public final class ClusterInfoRequest {
             }
         }
         return responses.remove();
-    }
-
-    static byte[] encode() {
-        return Buffer.buffer().appendInt(MAGIC).getBytes();
     }
 
     /** Whether this frame is a valid request. */

@@ -45,21 +45,16 @@ final class Frames implements Handler<Buffer> {
         this.maxPayloadBytes = maxPayloadBytes;
     }
 
-    /** Appends one frame to {@code out}. */
-    static void append(Buffer out, FrameType type, byte[] payload) {
+    /** Encodes one frame. */
+    static Buffer of(FrameType type, byte[] payload) {
         if (payload.length > MAX_PAYLOAD_BYTES) {
             throw new IllegalArgumentException("payload of " + payload.length + " bytes is above " + MAX_PAYLOAD_BYTES);
         }
-        out.appendInt(payload.length)
+        return Buffer.buffer(HEADER_BYTES + payload.length)
+                .appendInt(payload.length)
                 .appendByte((byte) type.code())
                 .appendInt(crc(type.code(), payload))
                 .appendBytes(payload);
-    }
-
-    static Buffer of(FrameType type, byte[] payload) {
-        Buffer out = Buffer.buffer(HEADER_BYTES + payload.length);
-        append(out, type, payload);
-        return out;
     }
 
     /** Encodes a payload as one frame or, above the limit, as several pieces. */

@@ -18,16 +18,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerHandshake {
     private final Vertx vertx;
-    private final DirectoryBindings bindings;
     private final LocalMembers members;
     private final HandshakeVerifier gate;
 
-    PeerHandshake(Vertx vertx, PeerIdentity self, DirectoryBindings bindings, LocalMembers members) {
+    PeerHandshake(Vertx vertx, PeerIdentity self, LocalMembers members) {
         this.vertx = vertx;
-        this.bindings = bindings;
         this.members = members;
         Map<Long, DirectoryId> recovered = new TreeMap<>();
-        bindings.bound().forEach((member, directory) -> recovered.put(member, id(directory)));
+        members.boundDirectories().forEach((member, directory) -> recovered.put(member, id(directory)));
         HandshakeIdentity own = new HandshakeIdentity(
                 HandshakeMessage.FORMAT, self.clusterId(), self.memberId(), 0, id(self.directoryId()));
         this.gate = new HandshakeVerifier(own, recovered, members::wasRemoved);
@@ -59,9 +57,8 @@ final class PeerHandshake {
     private @Nullable Refusal bind(HandshakeIdentity sender) {
         HandshakeResult result = judge(sender);
         if (result.verdict() == HandshakeResult.Verdict.BIND_FIRST) {
-            bindings.bind(
-                    sender.member(),
-                    new UUID(sender.directory().high(), sender.directory().low()));
+            DirectoryId directory = sender.directory();
+            members.bind(sender.member(), new UUID(directory.high(), directory.low()));
             synchronized (gate) {
                 gate.directoryBound(sender);
             }

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A stream to one peer: connects, sends the handshake, sends frames, and reconnects until it is closed. Runs on its
- * event loop except {@link #send}.
+ * event loop except {@link #send}. Any thread may read the counters.
  */
 final class PeerLink {
     private static final Logger log = LoggerFactory.getLogger(PeerLink.class);
@@ -35,14 +35,17 @@ final class PeerLink {
     /** Pause between the response to a round-trip probe and the next probe. */
     private static final long PROBE_INTERVAL_MS = 5_000;
 
+    final LongAdder sentBytes = new LongAdder();
+    /** Number of messages refused by {@link #send}, and of lost connections. */
+    final LongAdder sentFailures = new LongAdder();
+    /** Number of lost connections. */
+    final LongAdder disconnects = new LongAdder();
+
     private final Parts parts;
     private final long peer;
     private final StreamKind stream;
     private final List<HttpUrl> urls;
     private final SendQueue queue;
-    private final LongAdder sentBytes = new LongAdder();
-    private final LongAdder sentFailures = new LongAdder();
-    private final LongAdder disconnects = new LongAdder();
     private volatile List<HttpUrl> reportedUrls = List.of();
     private final AtomicBoolean drainPending = new AtomicBoolean();
     private volatile boolean up;
@@ -135,21 +138,6 @@ final class PeerLink {
         return last.isEmpty() ? "no connection" : last;
     }
 
-    /** Any thread. */
-    long sentBytes() {
-        return sentBytes.sum();
-    }
-
-    /** Number of messages refused by {@link #send}, and of lost connections. Any thread. */
-    long sentFailures() {
-        return sentFailures.sum();
-    }
-
-    /** Number of lost connections. Any thread. */
-    long disconnects() {
-        return disconnects.sum();
-    }
-
     /**
      * Sends a frame. Any thread.
      *
@@ -196,22 +184,16 @@ final class PeerLink {
         parts.resolver
                 .resolve(url.host(), url.port(), round)
                 .compose(at -> parts.tls.connect(parts.client, at, url))
-                .onComplete(done -> {
-                    if (done.succeeded()) {
-                        sendHandshake(done.result(), url);
-                    } else {
-                        connectFailed(url, done.cause());
-                    }
-                });
+                .onComplete(connected -> sendHandshake(connected, url), cause -> connectFailed(url, cause));
     }
 
     private void connectFailed(HttpUrl url, Throwable cause) {
         boolean connectionRefused = cause instanceof ConnectException && !(cause instanceof ConnectTimeoutException);
         failed("cannot connect to " + url + ": " + reason(cause, connectionRefused));
         // A port that is being closed may also reset a connection or time out before it refuses the next one.
-        if (connectionLost && connectionRefused) {
+        if (connectionLost && connectionRefused && stream == StreamKind.CONSENSUS) {
             connectionLost = false;
-            reportGone();
+            parts.events.gone(peer);
         }
         dialLater();
     }
@@ -249,9 +231,8 @@ final class PeerLink {
             parts.vertx.cancelTimer(timer);
             connectionClosed(newSocket);
         });
-        newSocket.write(Frames.of(
-                FrameType.HANDSHAKE,
-                parts.handshake.message(peer, stream.code()).encode()));
+        HandshakeMessage handshake = parts.handshake.message(peer, stream.code());
+        newSocket.write(Frames.of(FrameType.HANDSHAKE, handshake.encode()));
     }
 
     private void frameReceived(NetSocket from, long timer, FrameType type, Buffer payload) {
@@ -336,12 +317,6 @@ final class PeerLink {
             dial();
         } else {
             dialLater();
-        }
-    }
-
-    private void reportGone() {
-        if (stream == StreamKind.CONSENSUS) {
-            parts.events.gone(peer);
         }
     }
 

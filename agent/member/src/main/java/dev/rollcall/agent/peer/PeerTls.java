@@ -15,6 +15,8 @@ import java.net.Socket;
 import java.net.UnknownHostException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLParameters;
@@ -22,34 +24,20 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
-/** Encrypts and verifies connections between members whose URL is https. */
-public final class PeerTls {
+/**
+ * Encrypts and verifies connections between members whose URL is https.
+ *
+ * @param credentials null if this member only has http URLs
+ * @param checksAddresses whether the address of a connecting member has to match its certificate
+ * @param memberUrls peer URLs of the members that may connect; called on a worker thread
+ */
+public record PeerTls(
+        @Nullable TlsCredentials credentials, boolean checksAddresses, Supplier<Stream<HttpUrl>> memberUrls) {
     private static final String MISSING = " needs a certificate: add --peer-cert-file and --peer-key-file";
 
-    private final @Nullable TlsCredentials credentials;
-    private final boolean checksAddresses;
-    private final Supplier<Stream<HttpUrl>> memberUrls;
-
-    /**
-     * Creates the settings of a member.
-     *
-     * @param credentials null if it only has http URLs
-     * @param checksAddresses whether the address of a connecting member has to match its certificate
-     */
+    /** Creates the settings of a member that accepts no connections. */
     public PeerTls(@Nullable TlsCredentials credentials, boolean checksAddresses) {
         this(credentials, checksAddresses, Stream::empty);
-    }
-
-    /**
-     * Creates the settings of a member that accepts connections.
-     *
-     * @param memberUrls peer URLs of the members that may connect; called on a worker thread
-     */
-    public PeerTls(
-            @Nullable TlsCredentials credentials, boolean checksAddresses, Supplier<Stream<HttpUrl>> memberUrls) {
-        this.credentials = credentials;
-        this.checksAddresses = checksAddresses;
-        this.memberUrls = memberUrls;
     }
 
     /** Why this member must not listen at a URL; null if it may. */
@@ -71,15 +59,14 @@ public final class PeerTls {
         if (!url.tls()) {
             return client.connect(address);
         }
-        TlsCredentials own = credentials;
-        return own == null
+        return credentials == null
                 ? Future.failedFuture(url + MISSING)
                 : client.connect(new ConnectOptions()
                         .setRemoteAddress(address)
                         .setHost(url.host())
                         .setPort(url.port())
                         .setSsl(true)
-                        .setSslOptions(own.clientOptions()));
+                        .setSslOptions(credentials.clientOptions()));
     }
 
     /** Starts TLS on a connected blocking socket. */
@@ -87,12 +74,11 @@ public final class PeerTls {
         if (!url.tls()) {
             return socket;
         }
-        TlsCredentials own = credentials;
-        if (own == null) {
+        if (credentials == null) {
             throw new IOException(url + MISSING);
         }
-        SSLSocket secure =
-                (SSLSocket) own.clientContext().getSocketFactory().createSocket(socket, url.host(), url.port(), true);
+        SSLSocket secure = (SSLSocket)
+                credentials.clientContext().getSocketFactory().createSocket(socket, url.host(), url.port(), true);
         SSLParameters parameters = secure.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         secure.setSSLParameters(parameters);
@@ -102,21 +88,19 @@ public final class PeerTls {
 
     /** Completes when a connecting member has proved its identity. Nothing is read from the socket before. */
     Future<Void> accept(Vertx vertx, NetSocket socket) {
-        TlsCredentials own = credentials;
-        if (own == null) {
+        if (credentials == null) {
             return Future.failedFuture("no certificate");
         }
-        return socket.upgradeToSsl(own.serverOptions()).compose(v -> {
+        return socket.upgradeToSsl(credentials.serverOptions()).compose(v -> {
             X509Certificate certificate = certificate(socket);
-            return certificate == null || !checksAddresses
-                    ? Future.succeededFuture()
-                    : vertx.executeBlocking(
-                            () -> {
-                                requireAddress(
-                                        certificate, socket.remoteAddress().hostAddress());
-                                return null;
-                            },
-                            false);
+            if (certificate == null || !checksAddresses) {
+                return Future.succeededFuture();
+            }
+            Callable<Void> check = () -> {
+                requireAddress(certificate, socket.remoteAddress().hostAddress());
+                return null;
+            };
+            return vertx.executeBlocking(check, false);
         });
     }
 
@@ -137,15 +121,12 @@ public final class PeerTls {
     private void requireAddress(X509Certificate certificate, String address) throws IOException {
         List<String> names = CertificateNames.dnsNames(certificate);
         List<String> addresses = CertificateNames.ipAddresses(certificate);
+        Predicate<String> provesAddress =
+                name -> CertificateNames.isValidFor(certificate, name) && resolvesTo(name, address);
         if ((names.isEmpty() && addresses.isEmpty())
                 || CertificateNames.isValidFor(certificate, address)
                 || names.stream().anyMatch(name -> resolvesTo(name, address))
-                || memberUrls
-                        .get()
-                        .map(HttpUrl::host)
-                        .distinct()
-                        .anyMatch(
-                                host -> CertificateNames.isValidFor(certificate, host) && resolvesTo(host, address))) {
+                || memberUrls.get().map(HttpUrl::host).distinct().anyMatch(provesAddress)) {
             return;
         }
         String host = InetAddress.getByName(address).getCanonicalHostName();
@@ -163,14 +144,11 @@ public final class PeerTls {
             return false;
         }
         try {
-            for (InetAddress found : InetAddress.getAllByName(name)) {
-                if (found.getHostAddress().equals(address)) {
-                    return true;
-                }
-            }
+            return Stream.of(InetAddress.getAllByName(name))
+                    .map(InetAddress::getHostAddress)
+                    .anyMatch(address::equals);
         } catch (UnknownHostException e) {
-            // Another name may match.
+            return false; // another name may match
         }
-        return false;
     }
 }

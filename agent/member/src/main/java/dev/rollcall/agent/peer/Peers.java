@@ -116,15 +116,11 @@ public final class Peers implements PeerCalls {
             LongAdder receivedBytes,
             LongAdder receivedFailures) {
         PeerTraffic traffic() {
-            long sentBytes = consensus.sentBytes() + calls.sentBytes() + snapshots.sentBytes();
-            long sentFailures = consensus.sentFailures() + calls.sentFailures() + snapshots.sentFailures();
+            long sent = consensus.sentBytes.sum() + calls.sentBytes.sum() + snapshots.sentBytes.sum();
+            long unsent = consensus.sentFailures.sum() + calls.sentFailures.sum() + snapshots.sentFailures.sum();
+            long disconnects = consensus.disconnects.sum();
             return new PeerTraffic(
-                    consensus.isUp(),
-                    consensus.disconnects(),
-                    sentBytes,
-                    receivedBytes.sum(),
-                    sentFailures,
-                    receivedFailures.sum());
+                    consensus.isUp(), disconnects, sent, receivedBytes.sum(), unsent, receivedFailures.sum());
         }
 
         void forEach(Consumer<PeerLink> action) {
@@ -141,7 +137,6 @@ public final class Peers implements PeerCalls {
             Vertx vertx,
             PeerIdentity identity,
             PeerTls tls,
-            DirectoryBindings bindings,
             LocalMembers members,
             PeerEvents events,
             long handshakeTimeoutMs) {
@@ -152,7 +147,7 @@ public final class Peers implements PeerCalls {
         this.events = events;
         this.self = identity.memberId();
         this.local = members;
-        this.handshake = new PeerHandshake(vertx, identity, bindings, members);
+        this.handshake = new PeerHandshake(vertx, identity, members);
         NetClientOptions options = new NetClientOptions().setConnectTimeout(1_000);
         options.setTcpNoDelay(true).setTcpUserTimeout(5_000).setSslEngineOptions(new FullHandshakes());
         this.resolver = HostResolver.ofMembers(vertx);
@@ -543,9 +538,8 @@ public final class Peers implements PeerCalls {
                     loggedRefusals.clear();
                     commands.put(from, message.commands());
                     handshaking.remove(this);
-                    socket.write(Frames.of(
-                            FrameType.ACCEPTED,
-                            handshake.message(from, message.stream()).encode()));
+                    HandshakeMessage response = handshake.message(from, message.stream());
+                    socket.write(Frames.of(FrameType.ACCEPTED, response.encode()));
                     connectBack(message);
                 }
             });

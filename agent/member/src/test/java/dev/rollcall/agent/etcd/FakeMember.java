@@ -4,9 +4,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
+import dev.rollcall.agent.member.IdleMemberInfo;
 import dev.rollcall.agent.member.api.LeaderMover;
 import dev.rollcall.agent.member.api.LeaseClock;
-import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.member.api.Proposer;
 import dev.rollcall.agent.member.api.ReadIndex;
 import dev.rollcall.agent.member.api.RequestTimes;
@@ -67,14 +67,13 @@ import org.jspecify.annotations.Nullable;
  * A member of a single-member cluster without Raft, files or peers. It has the real state machine, and an apply thread that
  * applies every proposal at once.
  */
-public final class FakeMember
+public final class FakeMember extends IdleMemberInfo
         implements Proposer,
                 ReadIndex,
                 LeaseClock,
                 RevisionNotifier,
                 LeaderMover,
                 StateSnapshots,
-                MemberInfo,
                 RequestTimes,
                 AutoCloseable {
     public static final long CLUSTER = 0xC1;
@@ -329,6 +328,16 @@ public final class FakeMember
                     return true;
                 })
                 .mapEmpty();
+    }
+
+    @Override
+    public Future<Void> awaitPeriodic(long timeoutMs) {
+        return await(timeoutMs);
+    }
+
+    @Override
+    public Future<Long> renewPeriodic(long leaseId) {
+        return renew(leaseId);
     }
 
     @Override

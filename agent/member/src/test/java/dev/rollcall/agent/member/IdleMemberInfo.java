@@ -3,6 +3,9 @@ package dev.rollcall.agent.member;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
+import dev.rollcall.storage.apply.CommandKind;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** A follower without a leader or entries. Tests override what they vary. */
 public class IdleMemberInfo implements MemberInfo {
@@ -54,5 +57,40 @@ public class IdleMemberInfo implements MemberInfo {
     @Override
     public boolean shortOfSpace() {
         return false;
+    }
+
+    @Override
+    public long storeId() {
+        return 0;
+    }
+
+    @Override
+    public boolean hadLeaderWithin(long ms) {
+        return soft().leader() != 0;
+    }
+
+    @Override
+    public boolean awaitsFirstLeader() {
+        return false;
+    }
+
+    @Override
+    public long dbSizeDiskLimitBytes() {
+        return Long.MAX_VALUE;
+    }
+
+    @Override
+    public List<Long> withoutSupportFor(CommandKind kind) {
+        return List.of();
+    }
+
+    @Override
+    public String plannedChange() {
+        return "";
+    }
+
+    @Override
+    public @Nullable String arriving() {
+        return null;
     }
 }

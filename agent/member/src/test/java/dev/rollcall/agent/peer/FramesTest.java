@@ -37,7 +37,7 @@ class FramesTest {
                 byte[] payload = new byte[random.nextInt(50)];
                 random.nextBytes(payload);
                 expected.add(payload);
-                Frames.append(sent, FrameType.RAFT, payload);
+                sent.appendBuffer(Frames.of(FrameType.RAFT, payload));
             }
             for (int at = 0; at < sent.length(); ) {
                 int next = Math.min(sent.length(), at + 1 + random.nextInt(40));

@@ -79,7 +79,7 @@ class PeersTest {
     private final Map<Long, UUID> directories = Map.of(1L, new UUID(0, 1), 2L, new UUID(0, 2));
 
     /** A member's peer connections and the events they reported. */
-    private final class TestMember implements PeerEvents, DirectoryBindings, LocalMembers {
+    private final class TestMember implements PeerEvents, LocalMembers {
         final BlockingQueue<String> seen = new LinkedBlockingQueue<>();
         final BlockingQueue<String> roundTrips = new LinkedBlockingQueue<>();
         final Map<Long, UUID> bound = new ConcurrentHashMap<>();
@@ -95,13 +95,7 @@ class PeersTest {
             this.id = id;
             bound.putAll(recovered);
             peers = new Peers(
-                    vertx,
-                    new PeerIdentity(cluster, id, directory),
-                    tls.getOrDefault(id, PLAIN),
-                    this,
-                    this,
-                    this,
-                    60_000);
+                    vertx, new PeerIdentity(cluster, id, directory), tls.getOrDefault(id, PLAIN), this, this, 60_000);
         }
 
         TestMember start(long id) throws Exception {
@@ -140,7 +134,7 @@ class PeersTest {
         }
 
         @Override
-        public Map<Long, UUID> bound() {
+        public Map<Long, UUID> boundDirectories() {
             return Map.copyOf(bound);
         }
 

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.etcd.rpc.GrpcMetrics;
 import dev.rollcall.agent.etcd.rpc.GrpcMetrics.CallMeter;
+import dev.rollcall.agent.member.IdleMemberInfo;
 import dev.rollcall.agent.member.api.MemberEvents;
-import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.member.api.RequestTimes;
 import dev.rollcall.agent.member.metrics.EtcdMetrics;
 import dev.rollcall.agent.member.metrics.EventMetrics;
@@ -226,7 +226,7 @@ class MetricsTest {
                 .orElseThrow();
     }
 
-    private static final class Info implements MemberInfo {
+    private static final class Info extends IdleMemberInfo {
         @Override
         public long clusterId() {
             return 5;

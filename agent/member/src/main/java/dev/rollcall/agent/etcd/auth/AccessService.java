@@ -1,7 +1,6 @@
 package dev.rollcall.agent.etcd.auth;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.etcd.common.Access;
@@ -42,8 +41,7 @@ public final class AccessService {
     public Future<byte[]> identify(IdentifyRequest request, CallContext context) {
         // A new learner has no users until it has applied its own name, and would report that authentication is
         // disabled.
-        MemberRow self =
-                shared.member().store().members().get(shared.member().info().memberId());
+        MemberRow self = shared.store().members().get(shared.member().info().memberId());
         AuthState state = access.state();
         if (!state.enabled() && (self == null || !(self.started() || self.role().votes()))) {
             throw EtcdError.NOT_SUPPORTED_FOR_LEARNER.exception();
@@ -59,20 +57,17 @@ public final class AccessService {
                     .setRoot(state.hasRole(Principal.of(principal.user()), AuthState.ROOT))
                     .setExpiresMs(access.expiresMs(context));
         }
-        return Future.succeededFuture(response(identity.build()));
+        return Future.succeededFuture(shared.response(identity.build()));
     }
 
     public Future<byte[]> createToken(byte[] request, CallContext context) {
         access.requireRoot(context);
         TokenCreateResponse created = LongLivedTokens.create(Requests.parse(TokenCreateRequest.parser(), request));
-        return auth.write(
-                        CommandKind.TOKEN_CREATE,
-                        created.getToken().toByteArray(),
-                        context,
-                        access.state().tokens().isEmpty() ? "token" : null)
-                .map(stored -> response(created.toBuilder()
-                        .setToken(withoutHash(created.getToken()))
-                        .build()));
+        AccessToken token = created.getToken();
+        TokenCreateResponse.Builder shown = created.toBuilder().setToken(withoutHash(token));
+        String first = access.state().tokens().isEmpty() ? "token" : null;
+        return auth.write(CommandKind.TOKEN_CREATE, token.toByteArray(), context, first)
+                .map(stored -> shared.response(shown.build()));
     }
 
     public Future<byte[]> listTokens(byte[] request, CallContext context) {
@@ -87,7 +82,7 @@ public final class AccessService {
                     .filter(token -> user.isEmpty() || token.getUser().equals(user))
                     .sorted(Comparator.comparing(AccessToken::getUser).thenComparing(AccessToken::getCreatedMs))
                     .forEach(token -> list.addTokens(withoutHash(token)));
-            return response(list.build());
+            return shared.response(list.build());
         });
     }
 
@@ -105,9 +100,5 @@ public final class AccessService {
 
     private static AccessToken withoutHash(AccessToken token) {
         return token.toBuilder().clearHash().build();
-    }
-
-    private byte[] response(MessageLite body) {
-        return shared.headers().response(shared.member().store().kv().revision(), body);
     }
 }

@@ -7,9 +7,7 @@ import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.etcd.common.Access;
-import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.SharedComponents;
-import dev.rollcall.agent.etcd.common.StoreViews;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.api.AuthDisableRequest;
@@ -41,7 +39,6 @@ import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.Principal;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
@@ -62,20 +59,14 @@ public final class AuthService {
             .setRangeEnd(ByteString.copyFrom(new byte[1]))
             .build();
 
-    private final Vertx vertx;
     private final SharedComponents shared;
-    private final StoreViews store;
     private final Access access;
-    private final ResponseHeaders headers;
     private final Passwords passwords;
     private final Tokens tokens;
 
-    AuthService(Vertx vertx, SharedComponents shared, Passwords passwords, Tokens tokens) {
-        this.vertx = vertx;
+    AuthService(SharedComponents shared, Passwords passwords, Tokens tokens) {
         this.shared = shared;
-        this.store = shared.member().store();
         this.access = shared.access();
-        this.headers = shared.headers();
         this.passwords = passwords;
         this.tokens = tokens;
     }
@@ -137,8 +128,7 @@ public final class AuthService {
                     "rollcall: the first " + first
                             + " needs all members to run, with this version: start or upgrade member " + members);
         }
-        return vertx.timer(SUPPORT_CHECK_MS, TimeUnit.MILLISECONDS)
-                .compose(fired -> awaitSupport(kind, first, sinceNanos));
+        return shared.vertx().timer(SUPPORT_CHECK_MS).compose(fired -> awaitSupport(kind, first, sinceNanos));
     }
 
     private Future<byte[]> addUser(AuthUserAddRequest request, CallContext context) {
@@ -156,10 +146,9 @@ public final class AuthService {
         Future<String> hash = request.getPassword().isEmpty()
                 ? Future.succeededFuture(decoded(request.getHashedPassword()))
                 : hash(request.getPassword(), context);
-        return hash.compose(text -> write(
-                CommandKind.USER_CHANGE_PASSWORD,
-                user.setHashedPassword(text).build().toByteArray(),
-                context));
+        return hash.map(user::setHashedPassword)
+                .compose(hashed ->
+                        write(CommandKind.USER_CHANGE_PASSWORD, hashed.build().toByteArray(), context));
     }
 
     /** etcd's clients send hashes in Base64. */
@@ -179,35 +168,32 @@ public final class AuthService {
 
     private byte[] read(EtcdMethod method, byte[] request, CallContext context) {
         AuthState state = access.state();
-        MessageLite body = switch (method) {
+        MessageLite.Builder body = switch (method) {
             case AUTH_STATUS -> {
                 // Needs no user, but an invalid token is an error as in all other calls.
                 var unused = access.principal(context);
                 yield AuthStatusResponse.newBuilder()
                         .setEnabled(state.enabled())
-                        .setAuthRevision(state.revision())
-                        .build();
+                        .setAuthRevision(state.revision());
             }
             case USER_GET -> user(Requests.parse(AuthUserGetRequest.parser(), request), context);
             case ROLE_GET -> role(Requests.parse(AuthRoleGetRequest.parser(), request), context);
             case USER_LIST -> {
                 access.requireRoot(context);
                 yield AuthUserListResponse.newBuilder()
-                        .addAllUsers(state.users().keySet())
-                        .build();
+                        .addAllUsers(state.users().keySet());
             }
             default -> {
                 access.requireRoot(context);
                 yield AuthRoleListResponse.newBuilder()
-                        .addAllRoles(state.roles().keySet())
-                        .build();
+                        .addAllRoles(state.roles().keySet());
             }
         };
-        return headers.response(store.kv().revision(), body);
+        return shared.response(body.build());
     }
 
     /** Users may read their own roles. */
-    private AuthUserGetResponse user(AuthUserGetRequest request, CallContext context) {
+    private AuthUserGetResponse.Builder user(AuthUserGetRequest request, CallContext context) {
         Principal principal = access.principal(context);
         if (principal.isAnonymous()
                 || principal.via() != null
@@ -218,11 +204,11 @@ public final class AuthService {
         if (user == null) {
             throw EtcdError.USER_NOT_FOUND.exception();
         }
-        return AuthUserGetResponse.newBuilder().addAllRoles(user.getRolesList()).build();
+        return AuthUserGetResponse.newBuilder().addAllRoles(user.getRolesList());
     }
 
     /** Users may read the permissions of their roles. */
-    private AuthRoleGetResponse role(AuthRoleGetRequest request, CallContext context) {
+    private AuthRoleGetResponse.Builder role(AuthRoleGetRequest request, CallContext context) {
         AuthState state = access.state();
         Principal principal = access.principal(context);
         if (!state.hasRole(principal, request.getRole())) {
@@ -232,10 +218,8 @@ public final class AuthService {
         if (role == null) {
             throw EtcdError.ROLE_NOT_FOUND.exception();
         }
-        AuthRoleGetResponse.Builder response = AuthRoleGetResponse.newBuilder();
-        return request.getRole().equals(AuthState.ROOT)
-                ? response.addPerm(EVERYTHING).build()
-                : response.addAllPerm(role.getKeyPermissionList()).build();
+        boolean root = request.getRole().equals(AuthState.ROOT);
+        return AuthRoleGetResponse.newBuilder().addAllPerm(root ? List.of(EVERYTHING) : role.getKeyPermissionList());
     }
 
     /**
@@ -257,9 +241,7 @@ public final class AuthService {
     }
 
     private byte[] loggedIn(String token) {
-        return headers.response(
-                store.kv().revision(),
-                AuthenticateResponse.newBuilder().setToken(token).build());
+        return shared.response(AuthenticateResponse.newBuilder().setToken(token).build());
     }
 
     private Future<byte[]> logIn(AuthenticateRequest request, CallContext context) {

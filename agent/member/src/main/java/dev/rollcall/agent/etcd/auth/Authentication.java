@@ -20,7 +20,6 @@ public final class Authentication {
     /** Limit of running and queued password checks; more are refused. */
     static final int PASSWORD_CHECKS_MAX = 1_000;
 
-    private final Vertx vertx;
     private final MemberComponents parts;
     private final ReadWorkers workers;
     private final Passwords passwords;
@@ -34,7 +33,6 @@ public final class Authentication {
      */
     public Authentication(
             Vertx vertx, MemberComponents parts, MemberConfig.Auth options, EtcdLimits limits, Runnable changed) {
-        this.vertx = vertx;
         this.parts = parts;
         AuthTable table = parts.store().auth();
         int threads = Math.max(1, Platform.CURRENT.processors() / 2);
@@ -64,7 +62,7 @@ public final class Authentication {
 
     /** The Auth service. */
     public AuthService service(SharedComponents shared) {
-        return new AuthService(vertx, shared, passwords, tokens);
+        return new AuthService(shared, passwords, tokens);
     }
 
     /** Whether this member has not applied the login of the caller yet, and must catch up before it serves the call. */

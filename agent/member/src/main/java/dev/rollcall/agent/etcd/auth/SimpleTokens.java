@@ -5,7 +5,6 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
 import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.net.text.Sha256;
-import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.auth.AuthListener;
 import dev.rollcall.storage.auth.Principal;
@@ -73,9 +72,8 @@ final class SimpleTokens implements Tokens, AuthListener {
         return parts.proposer()
                 .propose(CommandKind.AUTHENTICATE, grant, limits.timeoutMs(context.timeoutMs()))
                 .map(login -> {
-                    EtcdException error = login.error();
-                    if (error != null) {
-                        throw error;
+                    if (login.error() != null) {
+                        throw login.error();
                     }
                     return secret + INDEX_SEPARATOR + login.index();
                 });
@@ -88,7 +86,6 @@ final class SimpleTokens implements Tokens, AuthListener {
     }
 
     static ByteString hash(String secret) {
-
         return ByteString.copyFrom(Sha256.create().digest(secret.getBytes(StandardCharsets.UTF_8)));
     }
 
@@ -96,11 +93,8 @@ final class SimpleTokens implements Tokens, AuthListener {
     @Override
     public long requiredIndex(String token) {
         int separator = token.indexOf(INDEX_SEPARATOR);
-        if (separator < 0) {
-            return 0;
-        }
         try {
-            return Long.parseLong(token, separator + 1, token.length(), 10);
+            return separator < 0 ? 0 : Long.parseLong(token, separator + 1, token.length(), 10);
         } catch (NumberFormatException e) {
             return 0;
         }

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.etcd.cluster;
 
-import dev.rollcall.agent.etcd.common.OpenStreams;
-import dev.rollcall.agent.etcd.common.StoreViews;
+import dev.rollcall.agent.etcd.common.SharedComponents;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -11,21 +10,19 @@ import java.util.concurrent.TimeUnit;
 final class AgentCount {
     private static final long RECOUNT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private final StoreViews store;
-    private final OpenStreams streams;
+    private final SharedComponents shared;
     private long leases;
     private long countedNanos = System.nanoTime() - RECOUNT_NANOS;
 
-    AgentCount(StoreViews store, OpenStreams streams) {
-        this.store = store;
-        this.streams = streams;
+    AgentCount(SharedComponents shared) {
+        this.shared = shared;
     }
 
     synchronized long among(int members) {
         if (System.nanoTime() - countedNanos >= RECOUNT_NANOS) {
             countedNanos = System.nanoTime();
-            leases = store.leases().countWithInstances();
+            leases = shared.store().leases().countWithInstances();
         }
-        return Math.min(leases, streams.watchStreams.sum() * members);
+        return Math.min(leases, shared.openStreams().watchStreams.sum() * members);
     }
 }

@@ -2,9 +2,7 @@ package dev.rollcall.agent.etcd.cluster;
 
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.SharedComponents;
-import dev.rollcall.agent.etcd.common.StoreViews;
 import dev.rollcall.agent.etcd.common.Writes;
 import dev.rollcall.agent.store.PrivateField;
 import dev.rollcall.storage.api.EtcdError;
@@ -16,6 +14,7 @@ import dev.rollcall.storage.api.MemberPromoteRequest;
 import dev.rollcall.storage.api.MemberRemoveRequest;
 import dev.rollcall.storage.api.MemberUpdateRequest;
 import dev.rollcall.storage.apply.CommandKind;
+import dev.rollcall.storage.member.MemberTable;
 import io.vertx.core.Future;
 import java.security.SecureRandom;
 import java.util.List;
@@ -28,13 +27,13 @@ public final class ClusterService {
 
     private final SharedComponents shared;
     private final AgentCount agents;
-    private final StoreViews store;
+    private final MemberTable members;
     private final SecureRandom random = new SecureRandom();
 
-    public ClusterService(SharedComponents shared, OpenStreams streams) {
-        this.agents = new AgentCount(shared.member().store(), streams);
+    public ClusterService(SharedComponents shared) {
         this.shared = shared;
-        this.store = shared.member().store();
+        this.agents = new AgentCount(shared);
+        this.members = shared.store().members();
     }
 
     /**
@@ -52,7 +51,7 @@ public final class ClusterService {
 
     private long newId() {
         long id = random.nextLong();
-        return id == 0 || store.members().get(id) != null || store.members().wasRemoved(id) ? newId() : id;
+        return id == 0 || members.get(id) != null || members.wasRemoved(id) ? newId() : id;
     }
 
     public Future<byte[]> remove(MemberRemoveRequest request, CallContext context) {
@@ -78,8 +77,7 @@ public final class ClusterService {
     }
 
     private byte[] members(MemberListRequest request) {
-        MemberListResponse.Builder list =
-                MemberListResponse.newBuilder().addAllMembers(store.members().messages());
+        MemberListResponse.Builder list = MemberListResponse.newBuilder().addAllMembers(members.messages());
         if (PrivateField.AGENTS.of(request) != 0) {
             list.setUnknownFields(PrivateField.AGENTS.with(agents.among(list.getMembersCount())));
         }

@@ -52,14 +52,12 @@ public final class Access {
         String token = context.caller().token();
         if (token != null) {
             TokenFormats.Forwarded forwarded = TokenFormats.Forwarded.parse(token);
-            Principal verified = tokens.verify(forwarded == null ? token : forwarded.agentToken());
-            if (verified == null) {
+            Principal user = tokens.verify(forwarded == null ? token : forwarded.agentToken());
+            if (user == null) {
                 throw EtcdError.INVALID_AUTH_TOKEN.exception();
             }
             return known(
-                    forwarded == null
-                            ? verified
-                            : new Principal(forwarded.commonName(), verified.revision(), verified.user()));
+                    forwarded == null ? user : new Principal(forwarded.commonName(), user.revision(), user.user()));
         }
         String commonName = context.caller().commonName();
         // This process names the user of the voters, which may not have been created.

@@ -2,6 +2,7 @@ package dev.rollcall.agent.etcd.common;
 
 import dev.rollcall.agent.base.Failures;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.PartsReceiver;
 import dev.rollcall.agent.call.ResponseParts;
 import dev.rollcall.net.GrpcStatus;
@@ -85,6 +86,15 @@ public final class LargeResponses {
         }
     }
 
+    /** Returns the error of a failed call, and reports it if the response was too large. */
+    public EtcdException errorOf(EtcdMethod method, CallContext context, Throwable failure) {
+        EtcdException error = Failures.asEtcd(failure);
+        if (ReadBudget.isTooLarge(error)) {
+            report(context, "a call of " + method.method(), error.text());
+        }
+        return error;
+    }
+
     /**
      * Reads a response, and offers it to the receiver of the call if it is large.
      *
@@ -97,27 +107,24 @@ public final class LargeResponses {
     private Future<byte[]> read(
             CallContext context, Function<ResponseSizeCheck, ResponseEncoder> open, long deadlineMs, long retryMs) {
         PartsReceiver receiver = context.receiver();
-        return workers.run(growth -> open(open.apply(growth), growth, receiver != null))
-                .compose(opened -> {
-                    if (opened.whole() != null) {
-                        return Future.succeededFuture(opened.whole());
-                    }
-                    if (opened.large() != null && receiver != null) {
-                        return Future.succeededFuture(receiver.offer(new Parts(opened.large(), context)));
-                    }
-                    if (receiver != null && receiver.isClosed()) {
-                        return Future.failedFuture(EtcdError.CANCELED.exception());
-                    }
-                    if (nowMs() + retryMs >= deadlineMs) {
-                        report(
-                                context,
-                                "a read",
-                                "too many large responses are being sent: give the member more memory");
-                        return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
-                    }
-                    return vertx.timer(retryMs)
-                            .compose(later -> read(context, open, deadlineMs, Math.min(2 * retryMs, MAX_RETRY_MS)));
-                });
+        Future<Opened> opening = workers.run(growth -> open(open.apply(growth), growth, receiver != null));
+        return opening.compose(opened -> {
+            if (opened.whole() != null) {
+                return Future.succeededFuture(opened.whole());
+            }
+            if (opened.large() != null && receiver != null) {
+                return Future.succeededFuture(receiver.offer(new Parts(opened.large(), context)));
+            }
+            if (receiver != null && receiver.isClosed()) {
+                return Future.failedFuture(EtcdError.CANCELED.exception());
+            }
+            if (nowMs() + retryMs >= deadlineMs) {
+                report(context, "a read", "too many large responses are being sent: give the member more memory");
+                return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+            }
+            return vertx.timer(retryMs)
+                    .compose(later -> read(context, open, deadlineMs, Math.min(2 * retryMs, MAX_RETRY_MS)));
+        });
     }
 
     /** Runs on a worker. */
@@ -195,15 +202,11 @@ public final class LargeResponses {
                     release();
                     return Future.failedFuture(ended);
                 }
-                if (cause == null) {
-                    return Future.succeededFuture(part);
+                if (cause instanceof StateReplacedException) {
+                    return Future.failedFuture(new EtcdException(
+                            GrpcStatus.UNAVAILABLE, "rollcall: the member has replaced its store during the response"));
                 }
-                return Future.failedFuture(
-                        cause instanceof StateReplacedException
-                                ? new EtcdException(
-                                        GrpcStatus.UNAVAILABLE,
-                                        "rollcall: the member has replaced its store during the response")
-                                : Failures.asEtcd(cause));
+                return cause == null ? Future.succeededFuture(part) : Future.failedFuture(Failures.asEtcd(cause));
             });
         }
 

@@ -1,8 +1,6 @@
 package dev.rollcall.agent.etcd.common;
 
-import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.storage.api.EtcdError;
-import io.vertx.core.Vertx;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -17,30 +15,28 @@ public final class LeaderMonitor {
     /** Number of checks within {@link #leaderlessMs}. */
     private static final int CHECKS = 10;
 
-    private final Vertx vertx;
-    private final MemberInfo info;
+    private final SharedComponents shared;
     private final long leaderlessMs;
-    private final Set<ServedStream> streams = new LinkedHashSet<>();
-    private @Nullable Long timer;
     private @Nullable Long lostAtNanos;
+    /** The timer runs while this set is not empty. */
+    private final Set<ServedStream> streams = new LinkedHashSet<>();
 
-    public LeaderMonitor(Vertx vertx, MemberInfo info, long leaderlessMs) {
-        this.vertx = vertx;
-        this.info = info;
-        this.leaderlessMs = leaderlessMs;
+    public LeaderMonitor(SharedComponents shared) {
+        this.shared = shared;
+        this.leaderlessMs = shared.limits().leaderlessMs();
     }
 
     /** Ends this stream when there has been no leader for too long. */
     public void add(ServedStream stream) {
-        streams.add(stream);
-        if (timer == null) {
-            timer = vertx.setPeriodic(Math.max(1, leaderlessMs / CHECKS), tick -> check());
+        if (streams.isEmpty()) {
+            shared.vertx().setPeriodic(Math.max(1, leaderlessMs / CHECKS), this::check);
         }
+        streams.add(stream);
     }
 
-    private void check() {
+    private void check(long timer) {
         streams.removeIf(ServedStream::ended);
-        if (info.soft().leader() != 0) {
+        if (shared.member().info().soft().leader() != 0) {
             lostAtNanos = null;
         } else if (lostAtNanos == null) {
             lostAtNanos = System.nanoTime();
@@ -48,9 +44,8 @@ public final class LeaderMonitor {
             List.copyOf(streams).forEach(stream -> stream.end(EtcdError.NO_LEADER.exception()));
             streams.clear();
         }
-        if (streams.isEmpty() && timer != null) {
-            vertx.cancelTimer(timer);
-            timer = null;
+        if (streams.isEmpty()) {
+            shared.vertx().cancelTimer(timer);
             lostAtNanos = null;
         }
     }

@@ -5,14 +5,13 @@ import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.member.api.Proposer;
 import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.net.heap.HeapPool;
-import dev.rollcall.storage.api.AlarmRequest;
+import dev.rollcall.storage.api.AlarmRequest.AlarmAction;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
-import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.mvcc.RangeUsage.Size;
 import dev.rollcall.storage.row.AlarmRow;
@@ -86,6 +85,9 @@ public final class Quota {
     /** Proposes a request for which there is space. */
     public interface Write extends Function<CallContext, Future<byte[]>> {}
 
+    /** Reserves a part of a service's share, and returns the action that ends the reservation. */
+    private interface Reserve extends BiFunction<String, Optional<Size>, Runnable> {}
+
     /** Runs a put, or throws if there is no space for it. */
     public Future<byte[]> admit(PutRequest request, CallContext context, Write write) {
         return admit(cost(request), context, (user, held) -> shares.reservePuts(user, held, List.of(request)), write);
@@ -94,14 +96,12 @@ public final class Quota {
     /** Runs a transaction, or throws if there is no space for its puts. */
     public Future<byte[]> admit(TxnRequest request, CallContext context, Write write) {
         long cost = cost(request);
-        return cost == 0
-                ? write.apply(context)
-                : admit(
-                        cost,
-                        context,
-                        (user, held) ->
-                                shares.reservePuts(user, held, puts(request).toList()),
-                        write);
+        if (cost == 0) {
+            return write.apply(context);
+        }
+        Reserve reserve =
+                (user, held) -> shares.reservePuts(user, held, puts(request).toList());
+        return admit(cost, context, reserve, write);
     }
 
     /** Runs the grant of a lease, or throws if there is no space for it. */
@@ -110,8 +110,7 @@ public final class Quota {
                 LEASE_BYTES, context, (user, held) -> held.isPresent() ? shares.reserveLease(user) : () -> {}, write);
     }
 
-    private Future<byte[]> admit(
-            long costBytes, CallContext context, BiFunction<String, Optional<Size>, Runnable> reserve, Write write) {
+    private Future<byte[]> admit(long costBytes, CallContext context, Reserve reserve, Write write) {
         // NoSpaceAlarm raises the alarm for a short disk, which needs a leader. Refuse writes before that too.
         if (info.shortOfSpace() || store.alarms().raised(AlarmType.NOSPACE)) {
             throw EtcdError.NO_SPACE.exception();
@@ -186,13 +185,7 @@ public final class Quota {
                 info.dbSizeQuotaBytes(),
                 store.indexBytes(),
                 info.indexQuotaBytes());
-        byte[] body = AlarmRequest.newBuilder()
-                .setAction(AlarmRequest.AlarmAction.ACTIVATE)
-                .setMemberID(info.memberId())
-                .setAlarm(AlarmType.NOSPACE)
-                .build()
-                .toByteArray();
         // If this fails, the next refused write tries again.
-        proposer.propose(CommandKind.ALARM, body, 0).onComplete(done -> raising.set(false));
+        proposer.proposeNoSpace(AlarmAction.ACTIVATE, info.memberId()).onComplete(done -> raising.set(false));
     }
 }

@@ -36,7 +36,8 @@ public final class ReadBudget {
         public void add(long bytes) {
             needed += ResponseSizeCheck.weight(bytes);
             if (needed > maxBytes) {
-                throw tooLarge();
+                throw EtcdException.exhausted("rollcall: the response is larger than " + maxBytes / 2
+                        + " bytes: read it in parts with a limit, or start the member with a larger heap");
             }
             if (needed > held) {
                 take(Math.min(STEP_BYTES, maxBytes) + needed - held);
@@ -64,10 +65,5 @@ public final class ReadBudget {
      */
     public static boolean isTooLarge(EtcdException failure) {
         return failure.code() == GrpcStatus.RESOURCE_EXHAUSTED;
-    }
-
-    private EtcdException tooLarge() {
-        return EtcdException.exhausted("rollcall: the response is larger than " + maxBytes / 2
-                + " bytes: read it in parts with a limit, or start the member with a larger heap");
     }
 }

@@ -8,15 +8,9 @@ import dev.rollcall.storage.api.ResponseHeader;
 import java.io.IOException;
 
 /** Adds this member's header to responses. Any thread. */
-public final class ResponseHeaders {
+public record ResponseHeaders(MemberInfo info) {
     /** Field number of the header in every response message. */
     private static final int HEADER_FIELD = 1;
-
-    private final MemberInfo info;
-
-    public ResponseHeaders(MemberInfo info) {
-        this.info = info;
-    }
 
     /** Creates a header with this store revision. */
     public ResponseHeader at(long revision) {

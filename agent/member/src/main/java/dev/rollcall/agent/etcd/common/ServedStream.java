@@ -34,6 +34,20 @@ public abstract class ServedStream implements StreamCall {
         }
     }
 
+    /** Handles a message of the client while the stream is open. An {@link EtcdException} ends the stream. */
+    protected abstract void receive(byte[] message);
+
+    @Override
+    public final void message(byte[] message) {
+        try {
+            if (!ended) {
+                receive(message);
+            }
+        } catch (EtcdException e) {
+            end(e);
+        }
+    }
+
     /** Releases the resources of the stream. Called once, when it has ended. */
     protected void release() {}
 

@@ -42,12 +42,9 @@ final class ServiceShares {
     Optional<Size> heldBy(String user) {
         RangeUsage usage = store.kv().usage();
         return ServiceRanges.writableBy(store.auth().state(), user).stream()
-                .flatMap(range ->
-                        usage
-                                .between(
-                                        range.getKey().toByteArray(),
-                                        range.getRangeEnd().toByteArray())
-                                .stream())
+                .map(range -> usage.between(
+                        range.getKey().toByteArray(), range.getRangeEnd().toByteArray()))
+                .flatMap(Optional::stream)
                 .reduce(Size::plus);
     }
 
@@ -62,10 +59,8 @@ final class ServiceShares {
                 .reduce(Size.ZERO, Size::plus);
         Size growth = growth(pendingPuts, user, cost);
         for (PutRequest put : puts) {
-            store.kv()
-                    .usage()
-                    .around(put.getKey().toByteArray())
-                    .ifPresent(range -> check(user, held.orElse(range), range, growth));
+            Optional<Size> around = store.kv().usage().around(put.getKey().toByteArray());
+            around.ifPresent(range -> check(user, held.orElse(range), range, growth));
         }
         return reserve(pendingPuts, user, cost);
     }
@@ -76,15 +71,12 @@ final class ServiceShares {
         // Deleting the keys must fit too. That adds up to half of their size to the index, and all of it to the file.
         Size needed = new Size(after.indexBytes() * 3 / 2, after.fileBytes() * 2);
         if (!fits(needed, free) && !fits(range.plus(growth).times(SMALL_RANGE_PART), free)) {
-            throw refusal(
-                    user,
-                    "its keys and their old revisions take " + (held.indexBytes() >> 10)
-                            + " KiB of the index and " + (held.fileBytes() >> 10)
-                            + " KiB of the file. Delete keys and wait for"
-                            + " the next compaction, or give the voters more "
-                            + (needed.indexBytes() > free.indexBytes()
-                                    ? "memory"
-                                    : "disk space or --quota-backend-bytes"));
+            String resource =
+                    needed.indexBytes() > free.indexBytes() ? "memory" : "disk space or --quota-backend-bytes";
+            String advice = "its keys and their old revisions take " + (held.indexBytes() >> 10)
+                    + " KiB of the index and " + (held.fileBytes() >> 10)
+                    + " KiB of the file. Delete keys and wait for the next compaction, or give the voters more ";
+            throw refusal(user, advice + resource);
         }
     }
 

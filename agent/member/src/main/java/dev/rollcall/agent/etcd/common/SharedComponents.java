@@ -1,10 +1,13 @@
 package dev.rollcall.agent.etcd.common;
 
+import com.google.protobuf.MessageLite;
 import dev.rollcall.agent.call.CallContext;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 
 /** Components that the etcd services of one member share. */
 public record SharedComponents(
+        Vertx vertx,
         MemberComponents member,
         EtcdLimits limits,
         ResponseHeaders headers,
@@ -12,7 +15,17 @@ public record SharedComponents(
         Writes writes,
         Quota quota,
         ReadWorkers workers,
-        LargeResponses responses) {
+        LargeResponses responses,
+        OpenStreams openStreams) {
+    public StoreViews store() {
+        return member.store();
+    }
+
+    /** Encodes a response with a header for the current revision. */
+    public byte[] response(MessageLite body) {
+        return headers.response(store().kv().revision(), body);
+    }
+
     /** Time limit of a call in milliseconds. */
     public long timeoutMs(CallContext context) {
         return limits.timeoutMs(context.timeoutMs());

@@ -5,7 +5,6 @@ import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.SharedComponents;
-import dev.rollcall.agent.etcd.common.StoreViews;
 import dev.rollcall.agent.member.api.RequestTimes;
 import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.storage.api.CompactionRequest;
@@ -26,7 +25,6 @@ import dev.rollcall.storage.mvcc.ResponseEncoder;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -37,16 +35,14 @@ public final class KvService {
     /** Interval at which a physical compaction checks whether the deletion is complete. */
     private static final long COMPACTION_CHECK_MS = 10;
 
-    private final Vertx vertx;
     private final SharedComponents shared;
-    private final StoreViews store;
+    private final KvStore kv;
     private final ResponseHeaders headers;
     private final RequestTimes times;
 
-    public KvService(Vertx vertx, SharedComponents shared) {
-        this.vertx = vertx;
+    public KvService(SharedComponents shared) {
         this.shared = shared;
-        this.store = shared.member().store();
+        this.kv = shared.store().kv();
         this.headers = shared.headers();
         this.times = shared.member().requestTimes();
     }
@@ -83,15 +79,13 @@ public final class KvService {
     }
 
     private Future<byte[]> read(RangeRequest request, CallContext context) {
-        KvStore kv = store.kv();
         RangeResult result = readMeasured(() -> kv.rangeIfLight(request));
-        return result != null
-                ? Future.succeededFuture(response(request, result.revision(), result.body()))
-                : shared.responses()
-                        .read(
-                                context,
-                                growth -> Objects.requireNonNull(
-                                        readMeasured(() -> open(request, () -> kv.defer(request), growth))));
+        if (result != null) {
+            return Future.succeededFuture(response(request, result.revision(), result.body()));
+        }
+        Supplier<DeferredResponse> read = () -> kv.defer(request);
+        return shared.responses()
+                .read(context, growth -> Objects.requireNonNull(readMeasured(() -> open(request, read, growth))));
     }
 
     /**
@@ -117,7 +111,7 @@ public final class KvService {
     private ResponseEncoder open(Message request, Supplier<DeferredResponse> read, ResponseSizeCheck growth) {
         while (true) {
             DeferredResponse response = read.get();
-            ResponseEncoder encoder = store.kv().open(response, header(request, response.revision()), growth);
+            ResponseEncoder encoder = kv.open(response, header(request, response.revision()), growth);
             if (encoder != null) {
                 return encoder;
             }
@@ -158,7 +152,6 @@ public final class KvService {
     }
 
     private Future<byte[]> read(TxnRequest request, CallContext context) {
-        KvStore kv = store.kv();
         ReadTxnResult result = kv.readTxnIfLight(request);
         return result != null
                 ? Future.succeededFuture(response(request, result.revision(), result.body()))
@@ -186,20 +179,18 @@ public final class KvService {
      * Completes when this member has deleted the compacted revisions. The deletion continues if the request times out.
      */
     private Future<Void> awaitDeletion(long revision, CallContext context) {
-        if (store.kv().compactFinished() >= revision) {
+        if (kv.compactFinished() >= revision) {
             return Future.succeededFuture();
         }
         Promise<Void> done = Promise.promise();
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(shared.timeoutMs(context));
-        vertx.setPeriodic(COMPACTION_CHECK_MS, timer -> {
-            if (store.kv().compactFinished() >= revision) {
-                vertx.cancelTimer(timer);
-                done.complete();
+        long timer = shared.vertx().setPeriodic(COMPACTION_CHECK_MS, id -> {
+            if (kv.compactFinished() >= revision) {
+                done.tryComplete();
             } else if (System.nanoTime() - deadlineNanos >= 0) {
-                vertx.cancelTimer(timer);
-                done.fail(EtcdError.TIMEOUT.exception());
+                done.tryFail(EtcdError.TIMEOUT.exception());
             }
         });
-        return done.future();
+        return done.future().onComplete(ended -> shared.vertx().cancelTimer(timer));
     }
 }

@@ -1,14 +1,12 @@
 package dev.rollcall.agent.etcd.kv;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.Failures;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.etcd.common.ReadBudget;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.etcd.common.SharedComponents;
-import dev.rollcall.agent.etcd.common.StoreViews;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeRequest.SortTarget;
@@ -42,7 +40,7 @@ public final class RangeStream extends ServedStream {
 
     private final Context loop;
     private final SharedComponents shared;
-    private final StoreViews store;
+    private final KvStore kv;
     private final CallContext context;
     private RangeRequest next = RangeRequest.getDefaultInstance();
     private long remaining;
@@ -51,29 +49,23 @@ public final class RangeStream extends ServedStream {
     private int keys = FIRST_KEYS;
     private boolean requested;
 
-    public RangeStream(Context loop, SharedComponents shared, CallContext context, StreamSink sink) {
+    public RangeStream(SharedComponents shared, CallContext context, StreamSink sink) {
         super(sink);
-        this.loop = loop;
+        this.loop = shared.vertx().getOrCreateContext();
         this.shared = shared;
-        this.store = shared.member().store();
+        this.kv = shared.store().kv();
         this.context = context;
     }
 
     @Override
-    public void message(byte[] message) {
-        if (ended() || requested) {
+    protected void receive(byte[] message) {
+        if (requested) {
             return;
         }
         requested = true;
-        try {
-            RangeRequest request = Requests.parse(RangeRequest.parser(), message);
-            RequestChecks.rangeStream(request);
-            next = request;
-            remaining = request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE;
-        } catch (EtcdException e) {
-            end(e);
-            return;
-        }
+        next = Requests.parse(RangeRequest.parser(), message);
+        RequestChecks.rangeStream(next);
+        remaining = next.getLimit() > 0 ? next.getLimit() : Long.MAX_VALUE;
         if (next.getSerializable()) {
             readFirst();
         } else {
@@ -103,12 +95,10 @@ public final class RangeStream extends ServedStream {
             return;
         }
         RangeRequest part = next.toBuilder().setLimit(Math.min(keys, remaining)).build();
-        KvStore kv = store.kv();
         then(run(() -> kv.rangePageIfLight(part), growth -> kv.rangePage(part, growth)), this::partRead);
     }
 
     private Future<RangeResult> readWhole(RangeRequest request) {
-        KvStore kv = store.kv();
         return run(() -> kv.rangeIfLight(request), growth -> kv.range(request, growth));
     }
 
@@ -135,18 +125,13 @@ public final class RangeStream extends ServedStream {
             if (done.succeeded()) {
                 step.accept(done.result());
             } else {
-                EtcdException error = Failures.asEtcd(done.cause());
-                if (ReadBudget.isTooLarge(error)) {
-                    shared.responses().report(context, "a call of RangeStream", error.text());
-                }
-                end(error);
+                end(shared.responses().errorOf(EtcdMethod.RANGE_STREAM, context, done.cause()));
             }
         });
     }
 
     private void partRead(RangeResult result) {
         RangeResponse.Builder part = result.body();
-        boolean more = part.getMore();
         int found = part.getKvsCount();
         if (revision == 0) {
             revision = result.revision();
@@ -156,7 +141,7 @@ public final class RangeStream extends ServedStream {
         }
         count += found;
         remaining -= found;
-        if (!more) {
+        if (!part.getMore()) {
             finish(part, count);
             return;
         }
@@ -165,9 +150,7 @@ public final class RangeStream extends ServedStream {
                 .build();
         if (remaining == 0) {
             RangeRequest rest = next.toBuilder().clearLimit().setCountOnly(true).build();
-            then(
-                    readWhole(rest),
-                    totalCount -> finish(part, count + totalCount.body().getCount()));
+            then(readWhole(rest), left -> finish(part, count + left.body().getCount()));
             return;
         }
         int bytes = send(part.clearMore().clearCount());

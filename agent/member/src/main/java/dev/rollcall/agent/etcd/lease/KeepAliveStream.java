@@ -12,13 +12,11 @@ import dev.rollcall.agent.member.api.LeaseClock;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
 import dev.rollcall.storage.api.LeaseKeepAliveResponse;
 import dev.rollcall.storage.api.ResponseHeader;
-import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
 import java.util.ArrayDeque;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One LeaseKeepAlive call. Renewals start when they arrive, and responses are sent in the same order. An unknown lease
@@ -30,22 +28,13 @@ public final class KeepAliveStream extends ServedStream {
     /** After this pause, a renewal comes from a timer, and not from a client that has waited for the previous one. */
     private static final long PAUSE_NANOS = 500_000_000;
 
-    /** A pending renewal. Its header is created before the renewal starts, so that its revision is never too high. */
-    private static final class Renewal {
-        final ResponseHeader header;
-        final long leaseId;
-        /** The response has the id of the store if this index is applied by then. */
-        final long identifiedFrom;
-
-        @Nullable
-        AsyncResult<Long> ttl;
-
-        Renewal(ResponseHeader header, long leaseId, long identifiedFrom) {
-            this.identifiedFrom = identifiedFrom;
-            this.header = header;
-            this.leaseId = leaseId;
-        }
-    }
+    /**
+     * A pending renewal. Its header is created before the renewal starts, so that its revision is never too high.
+     *
+     * @param identifiedFrom the response has the id of the store if this index is applied by then
+     * @param ttl completes on the event loop of the stream
+     */
+    private record Renewal(ResponseHeader header, long leaseId, long identifiedFrom, Future<Long> ttl) {}
 
     private final SharedComponents shared;
     private final CallContext context;
@@ -56,49 +45,40 @@ public final class KeepAliveStream extends ServedStream {
     private long activeNanos = System.nanoTime();
     private boolean halfClosed;
 
-    public KeepAliveStream(SharedComponents shared, OpenStreams openStreams, CallContext context, StreamSink sink) {
+    public KeepAliveStream(SharedComponents shared, CallContext context, StreamSink sink) {
         super(sink);
         this.shared = shared;
         this.context = context;
         this.clock = shared.member().leaseClock();
         this.info = shared.member().info();
-        this.openStreams = openStreams;
+        this.openStreams = shared.openStreams();
         openStreams.keepAliveStreams.increment();
     }
 
     @Override
-    public void message(byte[] message) {
-        if (ended()) {
-            return;
+    protected void receive(byte[] message) {
+        LeaseKeepAliveRequest request = Requests.parse(LeaseKeepAliveRequest.parser(), message);
+        long id = request.getID();
+        shared.access().check(context, user -> user.checkLeaseRenewal(id));
+        if (pending.size() >= shared.limits().pendingResponses() || !openStreams.reserve(RENEWAL_BYTES)) {
+            throw EtcdError.TOO_MANY_REQUESTS.exception();
         }
-        try {
-            LeaseKeepAliveRequest request = Requests.parse(LeaseKeepAliveRequest.parser(), message);
-            long id = request.getID();
-            shared.access().check(context, user -> user.checkLeaseRenewal(id));
-            if (pending.size() >= shared.limits().pendingResponses() || !openStreams.reserve(RENEWAL_BYTES)) {
-                throw EtcdError.TOO_MANY_REQUESTS.exception();
-            }
-            Renewal renewal = new Renewal(
-                    shared.headers().at(shared.member().store().kv().revision()),
-                    id,
-                    StoreIds.isAsked(request) ? info.commitIndex() : Long.MAX_VALUE);
-            pending.add(renewal);
-            boolean periodic = System.nanoTime() - activeNanos >= PAUSE_NANOS;
-            (periodic ? clock.renewPeriodic(id) : clock.renew(id)).onComplete(ttl -> {
-                activeNanos = System.nanoTime();
-                renewal.ttl = ttl;
-                sendResponses();
-            });
-        } catch (EtcdException e) {
-            end(e);
-        }
+        ResponseHeader header = shared.headers().at(shared.store().kv().revision());
+        long identifiedFrom = StoreIds.isAsked(request) ? info.commitIndex() : Long.MAX_VALUE;
+        boolean periodic = System.nanoTime() - activeNanos >= PAUSE_NANOS;
+        Future<Long> ttl = periodic ? clock.renewPeriodic(id) : clock.renew(id);
+        pending.add(new Renewal(header, id, identifiedFrom, ttl));
+        ttl.onComplete(done -> {
+            activeNanos = System.nanoTime();
+            sendResponses();
+        });
     }
 
     private void sendResponses() {
         while (!ended() && !pending.isEmpty()) {
             Renewal renewal = pending.element();
-            AsyncResult<Long> ttl = renewal.ttl;
-            if (ttl == null) {
+            Future<Long> ttl = renewal.ttl;
+            if (!ttl.isComplete()) {
                 return;
             }
             if (ttl.failed()) {

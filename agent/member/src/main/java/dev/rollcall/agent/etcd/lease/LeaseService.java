@@ -3,7 +3,6 @@ package dev.rollcall.agent.etcd.lease;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.etcd.common.Access;
 import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
@@ -17,14 +16,15 @@ import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.RequestChecks;
 import dev.rollcall.storage.auth.AuthState;
+import dev.rollcall.storage.auth.RequestAccess;
 import dev.rollcall.storage.lease.LeaseTable;
 import dev.rollcall.storage.lease.LeaseView;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import io.vertx.core.Future;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** The Lease service. */
 public final class LeaseService {
@@ -38,17 +38,13 @@ public final class LeaseService {
 
     private final SharedComponents shared;
     private final StoreViews store;
-    private final Access access;
     private final ResponseHeaders headers;
-    private final LeaseClock clock;
     private final SecureRandom random = new SecureRandom();
 
     public LeaseService(SharedComponents shared) {
         this.shared = shared;
-        this.store = shared.member().store();
-        this.access = shared.access();
+        this.store = shared.store();
         this.headers = shared.headers();
-        this.clock = shared.member().leaseClock();
     }
 
     public Future<byte[]> grant(LeaseGrantRequest request, CallContext context) {
@@ -84,24 +80,21 @@ public final class LeaseService {
      * a ReadIndex round.
      */
     public Future<byte[]> timeToLive(LeaseTimeToLiveRequest request, CallContext context) {
+        Consumer<RequestAccess> check = user -> {
+            user.state().checkUser(user.principal());
+            if (request.getKeys()) {
+                user.checkLeaseRead(request.getID());
+            }
+        };
         return shared.awaitReadIndex(context)
-                .compose(now -> clock.remaining(request.getID()))
-                .compose(remaining -> access.read(
-                        context,
-                        user -> {
-                            user.state().checkUser(user.principal());
-                            if (request.getKeys()) {
-                                user.checkLeaseRead(request.getID());
-                            }
-                        },
-                        () -> remaining(request, remaining)));
+                .compose(now -> shared.member().leaseClock().remaining(request.getID()))
+                .compose(seconds -> shared.access().read(context, check, () -> remaining(request, seconds)));
     }
 
     private Future<byte[]> remaining(LeaseTimeToLiveRequest request, long remainingSeconds) {
         long revision = store.kv().revision();
         LeaseTimeToLiveResponse.Builder response =
                 LeaseTimeToLiveResponse.newBuilder().setID(request.getID());
-        @Nullable
         LeaseView lease =
                 remainingSeconds == LeaseClock.UNKNOWN ? null : store.leases().view(request.getID());
         if (lease == null) {
@@ -127,15 +120,13 @@ public final class LeaseService {
 
     /** Lists all leases, if the user may read the keys of all of them. */
     public Future<byte[]> leases(CallContext context) {
-        return access.read(
-                context,
-                user -> {
-                    user.state().checkUser(user.principal());
-                    if (!user.state().hasRole(user.principal(), AuthState.ROOT)) {
-                        store.leases().ids().forEach(user::checkLeaseRead);
-                    }
-                },
-                this::list);
+        Consumer<RequestAccess> check = user -> {
+            user.state().checkUser(user.principal());
+            if (!user.state().hasRole(user.principal(), AuthState.ROOT)) {
+                store.leases().ids().forEach(user::checkLeaseRead);
+            }
+        };
+        return shared.access().read(context, check, this::list);
     }
 
     private Future<byte[]> list() {

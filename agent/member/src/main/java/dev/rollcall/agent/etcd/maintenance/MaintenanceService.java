@@ -30,11 +30,9 @@ import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.mvcc.HashResult;
-import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.row.AlarmRow;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
@@ -57,7 +55,6 @@ public final class MaintenanceService {
             "rollcall: the data files cannot be downgraded, because etcd cannot read them: copy the keys to an etcd"
                     + " cluster with 'rollcall export etcd'";
 
-    private final Vertx vertx;
     private final SharedComponents shared;
     private final StoreViews store;
     private final ResponseHeaders headers;
@@ -66,10 +63,9 @@ public final class MaintenanceService {
     /** Hashes that have not started, by the requested revision. */
     private final Map<Long, Future<HashResult>> queuedHashes = new ConcurrentHashMap<>();
 
-    public MaintenanceService(Vertx vertx, SharedComponents shared, ReadWorkers hashes) {
-        this.vertx = vertx;
+    public MaintenanceService(SharedComponents shared, ReadWorkers hashes) {
         this.shared = shared;
-        this.store = shared.member().store();
+        this.store = shared.store();
         this.headers = shared.headers();
         this.info = shared.member().info();
         this.hashes = hashes;
@@ -128,8 +124,7 @@ public final class MaintenanceService {
             return shared.writes().write(CommandKind.ALARM, body, context);
         }
         shared.access().requireUser(context);
-        return Future.succeededFuture(
-                headers.response(store.kv().revision(), store.alarms().get(request)));
+        return Future.succeededFuture(shared.response(store.alarms().get(request)));
     }
 
     /** etcd hashes its whole database file. Here it is the hash of all keys and their history, so that members agree. */
@@ -141,15 +136,13 @@ public final class MaintenanceService {
     }
 
     public Future<byte[]> hashKv(HashKVRequest request) {
-        return hashAt(request.getRevision())
-                .map(hash -> headers.response(
-                        hash.revision(),
-                        HashKVResponse.newBuilder()
-                                .setHash(nonZero(hash))
-                                .setCompactRevision(
-                                        hash.compactRevision() == 0 ? NEVER_COMPACTED : hash.compactRevision())
-                                .setHashRevision(hash.hashRevision())
-                                .build()));
+        return hashAt(request.getRevision()).map(hash -> {
+            HashKVResponse.Builder response = HashKVResponse.newBuilder()
+                    .setHash(nonZero(hash))
+                    .setCompactRevision(hash.compactRevision() == 0 ? NEVER_COMPACTED : hash.compactRevision())
+                    .setHashRevision(hash.hashRevision());
+            return headers.response(hash.revision(), response.build());
+        });
     }
 
     /** An empty store has the hash that it has in etcd. JSON clients would not see a zero. */
@@ -165,15 +158,14 @@ public final class MaintenanceService {
             queued = own.future();
             hash(revision, own);
         }
-        return ContextLoop.completeOn(vertx.getOrCreateContext(), queued);
+        return ContextLoop.completeOn(shared.vertx().getOrCreateContext(), queued);
     }
 
     private void hash(long revision, Promise<HashResult> result) {
-        KvStore kv = store.kv();
         hashes.run(growth -> {
                     queuedHashes.remove(revision, result.future());
                     long began = System.nanoTime();
-                    HashResult hash = kv.hashKv(revision);
+                    HashResult hash = store.kv().hashKv(revision);
                     shared.member().requestTimes().hash(System.nanoTime() - began);
                     return hash;
                 })
@@ -185,10 +177,8 @@ public final class MaintenanceService {
 
     /** Defragments this member's state file. The response has no header, as in etcd. */
     public Future<byte[]> defragment() {
-        return shared.member()
-                .copies()
-                .defragment()
-                .map(done -> DefragmentResponse.getDefaultInstance().toByteArray());
+        Future<Void> done = shared.member().copies().defragment();
+        return done.map(DefragmentResponse.getDefaultInstance().toByteArray());
     }
 
     /**
@@ -210,16 +200,13 @@ public final class MaintenanceService {
             throw new EtcdException(GrpcStatus.FAILED_PRECONDITION, NO_DOWNGRADE);
         }
         String version = Version.ETCD_CLUSTER.substring(0, Version.ETCD_CLUSTER.lastIndexOf('.'));
-        return Future.succeededFuture(headers.response(
-                store.kv().revision(),
+        return Future.succeededFuture(shared.response(
                 DowngradeResponse.newBuilder().setVersion(version).build()));
     }
 
     /** Transfers leadership. The response has no header, as in etcd. */
     public Future<byte[]> moveLeader(MoveLeaderRequest request, CallContext context) {
-        return shared.member()
-                .leaderMover()
-                .moveLeader(request.getTargetID(), shared.timeoutMs(context))
-                .map(moved -> MoveLeaderResponse.getDefaultInstance().toByteArray());
+        Future<Void> moved = shared.member().leaderMover().moveLeader(request.getTargetID(), shared.timeoutMs(context));
+        return moved.map(MoveLeaderResponse.getDefaultInstance().toByteArray());
     }
 }

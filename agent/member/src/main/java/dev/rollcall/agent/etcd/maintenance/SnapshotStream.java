@@ -11,6 +11,7 @@ import dev.rollcall.net.text.Sha256;
 import dev.rollcall.storage.api.SnapshotResponse;
 import io.vertx.core.Vertx;
 import java.security.MessageDigest;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,8 +41,8 @@ public final class SnapshotStream extends ServedStream {
     }
 
     @Override
-    public void message(byte[] message) {
-        if (ended() || requested) {
+    protected void receive(byte[] message) {
+        if (requested) {
             return;
         }
         requested = true;
@@ -74,24 +75,22 @@ public final class SnapshotStream extends ServedStream {
         }
         reading = true;
         long offset = sent;
-        vertx.executeBlocking(
-                        () -> {
-                            byte[] bytes = from.read(offset, length);
-                            sha.update(bytes);
-                            return bytes;
-                        },
-                        false)
-                .onComplete(read -> {
-                    reading = false;
-                    if (ended()) {
-                        close(from);
-                    } else if (read.failed()) {
-                        end(Failures.asEtcd(read.cause()));
-                    } else {
-                        send(from, read.result());
-                        readNext();
-                    }
-                });
+        Callable<byte[]> readAndHash = () -> {
+            byte[] bytes = from.read(offset, length);
+            sha.update(bytes);
+            return bytes;
+        };
+        vertx.executeBlocking(readAndHash, false).onComplete(read -> {
+            reading = false;
+            if (ended()) {
+                close(from);
+            } else if (read.failed()) {
+                end(Failures.asEtcd(read.cause()));
+            } else {
+                send(from, read.result());
+                readNext();
+            }
+        });
     }
 
     private void send(StateSnapshots.Snapshot from, byte[] bytes) {
@@ -112,21 +111,18 @@ public final class SnapshotStream extends ServedStream {
     }
 
     private void close(StateSnapshots.Snapshot done) {
-        vertx.executeBlocking(
-                        () -> {
-                            done.close();
-                            return true;
-                        },
-                        false)
+        Callable<Boolean> delete = () -> {
+            done.close();
+            return true;
+        };
+        vertx.executeBlocking(delete, false)
                 .onFailure(e -> LOG.warn("cannot delete a temporary snapshot file: {}", e.getMessage()));
     }
 
     @Override
     protected void release() {
-        StateSnapshots.Snapshot open = snapshot;
-        snapshot = null;
-        if (open != null && !reading) {
-            close(open);
+        if (snapshot != null && !reading) {
+            close(snapshot);
         }
     }
 }

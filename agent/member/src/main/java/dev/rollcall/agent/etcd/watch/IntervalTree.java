@@ -41,24 +41,13 @@ final class IntervalTree<E> {
         /** Updates the height and the maximum end from the children. */
         private void refresh() {
             height = 1 + Math.max(height(left), height(right));
-            byte[] end = range.to();
-            if (left != null) {
-                end = maxOf(end, left.maxEnd);
-            }
-            if (right != null) {
-                end = maxOf(end, right.maxEnd);
-            }
-            maxEnd = end;
+            byte[] end = left == null ? range.to() : maxOf(range.to(), left.maxEnd);
+            maxEnd = right == null ? end : maxOf(end, right.maxEnd);
         }
     }
 
     private @Nullable Node<E> root;
     private int size;
-
-    /** Number of elements. */
-    int size() {
-        return size;
-    }
 
     /** Height of the tree, with one node for each distinct range. */
     int height() {
@@ -123,10 +112,7 @@ final class IntervalTree<E> {
 
     private Node<E> added(@Nullable Node<E> node, KeyInterval range, E element) {
         if (node == null) {
-            Node<E> leaf = new Node<>(range);
-            leaf.elements.add(element);
-            size++;
-            return leaf;
+            return added(new Node<>(range), range, element);
         }
         int order = compare(range, node.range);
         if (order == 0) {
@@ -174,11 +160,7 @@ final class IntervalTree<E> {
     }
 
     private static <E> Node<E> first(Node<E> node) {
-        Node<E> first = node;
-        while (first.left != null) {
-            first = first.left;
-        }
-        return first;
+        return node.left == null ? node : first(node.left);
     }
 
     private @Nullable Node<E> withoutFirst(Node<E> node) {

@@ -9,9 +9,7 @@ import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import dev.rollcall.storage.mvcc.RevisionEvents;
 import dev.rollcall.storage.mvcc.RevisionFeed;
-import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
-import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -53,7 +51,6 @@ final class UnsyncedWatchers {
     private static final int MAX_INLINE_EVENTS = 4_096;
 
     private final WatchHub hub;
-    private final Vertx vertx;
     private final Context context;
     private final KvStore store;
     private final ReadWorkers workers;
@@ -70,10 +67,8 @@ final class UnsyncedWatchers {
     /** Next revision for the reader of history. */
     private long historyCursor;
 
-    UnsyncedWatchers(
-            WatchHub hub, Vertx vertx, Context context, KvStore store, ReadWorkers workers, int stepRevisions) {
+    UnsyncedWatchers(WatchHub hub, Context context, KvStore store, ReadWorkers workers, int stepRevisions) {
         this.hub = hub;
-        this.vertx = vertx;
         this.context = context;
         this.store = store;
         this.workers = workers;
@@ -147,7 +142,7 @@ final class UnsyncedWatchers {
         }
         long compacted = store.compactRevision();
         if (watcher.next < compacted) {
-            watcher.stream().cancelCompacted(watcher, compacted);
+            watcher.stream.cancelCompacted(watcher, compacted);
             return true;
         }
         if (watcher.next >= hub.nextRevision()) {
@@ -159,26 +154,26 @@ final class UnsyncedWatchers {
     }
 
     private boolean canReceive(Watcher watcher) {
-        if (!watcher.stream().writable()) {
-            watcher.stream().awaitWritable();
+        if (!watcher.stream.writable()) {
+            watcher.stream.awaitWritable();
             return false;
         }
-        return !(resolving && watcher.withPrevious());
+        return !(resolving && watcher.withPrevious);
     }
 
     private void readHistory(RevisionFeed feed, long from) {
         readingHistory = true;
         long to = hub.nextRevision() - 1;
-        vertx.executeBlocking(() -> feed.history(from, to, stepRevisions), false)
-                .onComplete(read -> {
-                    readingHistory = false;
-                    if (read.succeeded()) {
-                        deliverHistory(feed, read.result(), from, to);
-                    } else {
-                        failed(read, from);
-                    }
-                    schedule();
-                });
+        Callable<List<RevisionEvents>> history = () -> feed.history(from, to, stepRevisions);
+        context.owner().executeBlocking(history, false).onComplete(read -> {
+            readingHistory = false;
+            if (read.succeeded()) {
+                deliverHistory(feed, read.result(), from, to);
+            } else {
+                failed(read.cause(), from);
+            }
+            schedule();
+        });
     }
 
     private void deliverHistory(RevisionFeed feed, List<RevisionEvents> read, long from, long to) {
@@ -205,7 +200,7 @@ final class UnsyncedWatchers {
     private <T> void onWorker(List<Watcher> watchers, Callable<T> task, Consumer<T> then) {
         largeTasks++;
         watchers.forEach(watcher -> watcher.state = Watcher.State.RESOLVING);
-        vertx.executeBlocking(task, false).onComplete(done -> {
+        context.owner().executeBlocking(task, false).onComplete(done -> {
             largeTasks--;
             watchers.stream()
                     .filter(watcher -> watcher.state == Watcher.State.RESOLVING)
@@ -213,7 +208,7 @@ final class UnsyncedWatchers {
             if (done.succeeded()) {
                 then.accept(done.result());
             } else {
-                watchers.forEach(watcher -> watcher.stream().end(Failures.asEtcd(done.cause())));
+                watchers.forEach(watcher -> watcher.stream.end(Failures.asEtcd(done.cause())));
             }
             schedule();
         });
@@ -230,14 +225,14 @@ final class UnsyncedWatchers {
      * Handles a failed read of history. If the revisions were compacted, the next step cancels the watchers; else their
      * streams end.
      */
-    private void failed(AsyncResult<?> read, long from) {
+    private void failed(Throwable cause, long from) {
         if (from < store.compactRevision()) {
             return;
         }
-        EtcdException error = Failures.asEtcd(read.cause());
+        EtcdException error = Failures.asEtcd(cause);
         for (Watcher watcher : index.all()) {
             if (watcher.state == Watcher.State.UNSYNCED && watcher.next == from) {
-                watcher.stream().end(error);
+                watcher.stream.end(error);
             }
         }
     }
@@ -275,7 +270,7 @@ final class UnsyncedWatchers {
     }
 
     private static List<WatchedEvent> unresolvedEvents(Watcher watcher, List<WatchedEvent> events) {
-        return watcher.withPrevious()
+        return watcher.withPrevious
                 ? events.stream().filter(WatchedEvent::needsPrevious).toList()
                 : List.of();
     }
@@ -286,13 +281,11 @@ final class UnsyncedWatchers {
             return;
         }
         if (events.size() > MAX_INLINE_EVENTS && events.get(0).revision() == through) {
-            WatchStream stream = watcher.stream();
-            onWorker(
-                    List.of(watcher),
-                    () -> stream.encode(watcher, events),
-                    responses -> watcher.next = stream.sendEncoded(watcher, events, responses));
+            Consumer<List<byte[]>> send =
+                    encoded -> watcher.next = watcher.stream.sendEncoded(watcher, events, encoded);
+            onWorker(List.of(watcher), () -> watcher.stream.encode(watcher, events), send);
         } else {
-            watcher.next = watcher.stream().send(watcher, events, through);
+            watcher.next = watcher.stream.send(watcher, events, through);
         }
     }
 
@@ -322,15 +315,15 @@ final class UnsyncedWatchers {
 
     private void lookupFailed(Set<Watcher> unresolvedWatchers, EtcdException why) {
         if (EtcdError.TOO_MANY_REQUESTS.matches(why)) {
-            vertx.setTimer(RETRY_MS, timer -> lookupDone());
+            context.owner().setTimer(RETRY_MS, timer -> lookupDone());
             return;
         }
         boolean tooLarge = ReadBudget.isTooLarge(why);
         oneByOne = tooLarge && unresolvedWatchers.size() > 1;
         if (!tooLarge) {
-            unresolvedWatchers.forEach(watcher -> watcher.stream().end(why));
+            unresolvedWatchers.forEach(watcher -> watcher.stream.end(why));
         } else if (!oneByOne) {
-            unresolvedWatchers.forEach(watcher -> watcher.stream().cancelTooLarge(watcher));
+            unresolvedWatchers.forEach(watcher -> watcher.stream.cancelTooLarge(watcher));
         }
         lookupDone();
     }
@@ -354,8 +347,7 @@ final class UnsyncedWatchers {
             if (newRevision && sizeBytes >= PREVIOUS_BYTES) {
                 return completeThrough;
             }
-            int bytes = event.resolve(feed);
-            sizeBytes += bytes;
+            sizeBytes += event.resolve(feed);
             try {
                 growth.add(event.previousBytes());
             } catch (EtcdException e) {

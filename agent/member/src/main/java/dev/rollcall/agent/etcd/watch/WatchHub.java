@@ -5,7 +5,6 @@ import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.mvcc.RevisionEvents;
 import dev.rollcall.storage.mvcc.RevisionFeed;
 import io.vertx.core.Context;
-import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -48,11 +47,11 @@ public final class WatchHub {
     private long nextRevision;
     private boolean paused;
 
-    public WatchHub(Vertx vertx, Context context, KvStore store, ReadWorkers workers, int stepRevisions) {
+    public WatchHub(Context context, KvStore store, ReadWorkers workers, int stepRevisions) {
         this.context = context;
         this.store = store;
         this.stepRevisions = stepRevisions;
-        this.unsynced = new UnsyncedWatchers(this, vertx, context, store, workers, stepRevisions);
+        this.unsynced = new UnsyncedWatchers(this, context, store, workers, stepRevisions);
     }
 
     /** Schedules the delivery of new revisions. Any thread. At most one task is queued on the event loop. */
@@ -116,7 +115,7 @@ public final class WatchHub {
     void add(Watcher watcher) {
         long compacted = store.compactRevision();
         if (watcher.next < compacted) {
-            watcher.stream().cancelCompacted(watcher, compacted);
+            watcher.stream.cancelCompacted(watcher, compacted);
         } else if (watcher.next >= nextRevision) {
             addSynced(watcher);
         } else {
@@ -201,7 +200,7 @@ public final class WatchHub {
         if (watcher.state != Watcher.State.SYNCED) {
             return;
         }
-        if (watcher.withPrevious()) {
+        if (watcher.withPrevious) {
             long left = WatchedEvent.resolveInMemory(feed, events, previousBytesLeft);
             if (left < 0) {
                 moveToUnsynced(watcher, events.get(0).revision());
@@ -209,7 +208,7 @@ public final class WatchHub {
             }
             previousBytesLeft = left;
         }
-        long newCursor = watcher.stream().send(watcher, events, through);
+        long newCursor = watcher.stream.send(watcher, events, through);
         // Sending may have failed and closed the watchers.
         if (newCursor <= through && watcher.state == Watcher.State.SYNCED) {
             moveToUnsynced(watcher, newCursor);

@@ -55,8 +55,8 @@ final class WatchResponseSplitter {
      */
     WatchResponseSplitter(List<WatchedEvent> events, Watcher watcher, int pageBytes, int fragmentBytes) {
         this.events = events;
-        this.withPrevious = watcher.withPrevious();
-        this.fragment = watcher.fragment();
+        this.withPrevious = watcher.withPrevious;
+        this.fragment = watcher.fragment;
         this.pageBytes = pageBytes;
         this.fragmentBytes = fragmentBytes;
     }

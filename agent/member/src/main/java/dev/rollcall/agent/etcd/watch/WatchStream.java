@@ -73,43 +73,30 @@ public final class WatchStream extends ServedStream {
     private @Nullable Long progressTimer;
     private @Nullable Long expiryTimer;
 
-    public WatchStream(
-            Vertx vertx,
-            WatchHub hub,
-            SharedComponents shared,
-            OpenStreams openStreams,
-            CallContext context,
-            StreamSink sink) {
+    public WatchStream(WatchHub hub, SharedComponents shared, CallContext context, StreamSink sink) {
         super(sink);
         this.access = shared.access();
         this.context = context;
         this.checked = access.state();
-        this.vertx = vertx;
+        this.vertx = shared.vertx();
         this.hub = hub;
         this.shared = shared;
         this.limits = shared.limits();
-        this.openStreams = openStreams;
+        this.openStreams = shared.openStreams();
         openStreams.watchStreams.increment();
         hub.opened(this);
     }
 
     @Override
-    public void message(byte[] message) {
-        if (ended()) {
-            return;
-        }
-        try {
-            WatchRequest request = Requests.parse(WatchRequest.parser(), message);
-            switch (request.getRequestUnionCase()) {
-                case CREATE_REQUEST -> create(request.getCreateRequest());
-                case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
-                case PROGRESS_REQUEST -> sendProgress();
-                default -> {
-                    // Unknown request of a newer protocol version. Ignored, as in etcd.
-                }
+    protected void receive(byte[] message) {
+        WatchRequest request = Requests.parse(WatchRequest.parser(), message);
+        switch (request.getRequestUnionCase()) {
+            case CREATE_REQUEST -> create(request.getCreateRequest());
+            case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
+            case PROGRESS_REQUEST -> sendProgress();
+            default -> {
+                // Unknown request of a newer protocol version. Ignored, as in etcd.
             }
-        } catch (EtcdException e) {
-            end(e);
         }
     }
 
@@ -140,9 +127,9 @@ public final class WatchStream extends ServedStream {
             reject(published, EtcdError.TOO_MANY_REQUESTS.text());
             return;
         }
-        watchers.put(watcher.id(), watcher);
+        watchers.put(watcher.id, watcher);
         openStreams.watchers.increment();
-        sendControl(response(published, watcher.id()).setCreated(true));
+        sendControl(response(published, watcher.id).setCreated(true));
         if (ended()) {
             return;
         }
@@ -152,8 +139,10 @@ public final class WatchStream extends ServedStream {
             // Another member may have told the client that this revision is compacted. Apply that compaction first.
             shared.member().readIndex().await(READ_INDEX_TIMEOUT_MS).onComplete(current -> addIfOpen(watcher));
         }
-        if (watcher.notifyProgress()) {
-            startProgressTimer();
+        if (watcher.notifyProgress && progressTimer == null) {
+            long intervalMs = limits.watch().progressIntervalMs();
+            long jitterMs = ThreadLocalRandom.current().nextLong(intervalMs / 10 + 1);
+            progressTimer = vertx.setPeriodic(intervalMs + jitterMs, timer -> notifyIdleWatchers());
         }
         long expiresMs = access.expiresMs(context);
         if (expiresMs != 0 && expiryTimer == null) {
@@ -167,10 +156,8 @@ public final class WatchStream extends ServedStream {
     }
 
     private void reject(long revision, String reason) {
-        sendControl(response(revision, NO_WATCHER)
-                .setCreated(true)
-                .setCanceled(true)
-                .setCancelReason(reason));
+        WatchResponse.Builder created = response(revision, NO_WATCHER).setCreated(true);
+        sendControl(created.setCanceled(true).setCancelReason(reason));
     }
 
     /** The text of an error of the auth store in the reason of a cancellation, as Go prints it. */
@@ -181,20 +168,19 @@ public final class WatchStream extends ServedStream {
     /** Cancels the watchers whose user may no longer read their keys. Cheap if the auth store has not changed. */
     void checkAccess() {
         AuthState now = access.state();
-        if (now == checked) {
-            return;
+        if (now != checked) {
+            checked = now;
+            cancelDenied();
         }
-        checked = now;
-        cancelDenied();
     }
 
     private void cancelDenied() {
         for (Watcher watcher : List.copyOf(watchers.values())) {
             try {
                 access.recheckToken(context);
-                checked.checkRead(watcher.user(), watcher.range());
+                checked.checkRead(watcher.user, watcher.range);
             } catch (EtcdException e) {
-                if (!watchers.containsKey(watcher.id())) {
+                if (!watchers.containsKey(watcher.id)) {
                     return; // the last response has ended the stream
                 }
                 sendControl(remove(watcher).setCancelReason(text(e)));
@@ -203,7 +189,7 @@ public final class WatchStream extends ServedStream {
     }
 
     private void addIfOpen(Watcher watcher) {
-        if (watchers.get(watcher.id()) == watcher) {
+        if (watchers.get(watcher.id) == watcher) {
             hub.add(watcher);
         }
     }
@@ -240,11 +226,11 @@ public final class WatchStream extends ServedStream {
 
     /** Removes a watcher from this stream and from the hub, and returns the response that says so. */
     private WatchResponse.Builder remove(Watcher watcher) {
-        if (watchers.remove(watcher.id()) != null) {
+        if (watchers.remove(watcher.id) != null) {
             unregister(watcher);
         }
         hub.remove(watcher);
-        return response(hub.published(), watcher.id()).setCanceled(true);
+        return response(hub.published(), watcher.id).setCanceled(true);
     }
 
     private void unregister(Watcher watcher) {
@@ -279,20 +265,12 @@ public final class WatchStream extends ServedStream {
         return watcher.state == Watcher.State.SYNCED && revision >= watcher.progressFloor;
     }
 
-    private void startProgressTimer() {
-        if (progressTimer == null) {
-            long jitterMs = ThreadLocalRandom.current().nextLong(limits.watch().progressIntervalMs() / 10 + 1);
-            progressTimer =
-                    vertx.setPeriodic(limits.watch().progressIntervalMs() + jitterMs, timer -> notifyIdleWatchers());
-        }
-    }
-
     private void notifyIdleWatchers() {
         hub.drain();
         long revision = hub.syncedRevision();
         for (Watcher watcher : List.copyOf(watchers.values())) {
-            if (watcher.notifyProgress() && watcher.idle && hasReached(watcher, revision) && writable()) {
-                sendControl(response(revision, watcher.id()));
+            if (watcher.notifyProgress && watcher.idle && hasReached(watcher, revision) && writable()) {
+                sendControl(response(revision, watcher.id));
             }
             watcher.idle = true;
         }
@@ -307,7 +285,7 @@ public final class WatchStream extends ServedStream {
      */
     long send(Watcher watcher, List<WatchedEvent> events, long through) {
         checkAccess();
-        if (watchers.get(watcher.id()) != watcher) {
+        if (watchers.get(watcher.id) != watcher) {
             return through + 1;
         }
         int count = WatchResponseSplitter.countWithin(events, limits.readResponseBytes());
@@ -364,7 +342,7 @@ public final class WatchStream extends ServedStream {
     long sendEncoded(Watcher watcher, List<WatchedEvent> events, List<byte[]> encoded) {
         checkAccess();
         long revision = events.get(0).revision();
-        if (watchers.get(watcher.id()) != watcher || !writable()) {
+        if (watchers.get(watcher.id) != watcher || !writable()) {
             return revision;
         }
         if (encoded.isEmpty()) {
@@ -383,7 +361,7 @@ public final class WatchStream extends ServedStream {
     }
 
     private byte[] encodePage(Watcher watcher, WatchResponseSplitter.Page page, long headerRevision) {
-        return page.encode(response(headerRevision, watcher.id())
+        return page.encode(response(headerRevision, watcher.id)
                 .setFragment(page.fragment())
                 .build());
     }

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.etcd.watch;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.mvcc.RevisionEvents;
 import dev.rollcall.storage.mvcc.RevisionFeed;
@@ -41,10 +40,6 @@ final class WatchedEvent {
     /** Size of the whole revision, including the keys that a watcher does not watch. */
     long revisionBytes() {
         return revisionEvents.sizeBytes();
-    }
-
-    ByteString key() {
-        return UnsafeByteOperations.unsafeWrap(keyBytes());
     }
 
     /** The key as an array, which must not be changed. */

@@ -21,15 +21,21 @@ final class Watcher {
     /** Estimated memory of a watcher without its keys, from the layout of its objects in the stream and the index. */
     private static final int OWN_BYTES = 500;
 
-    private final WatchStream stream;
-    private final long id;
-    private final KeyInterval range;
-    private final Principal user;
+    final WatchStream stream;
+    final KeyInterval range;
+    /** Watch id, unique on its stream. */
+    final long id;
+    /** User that created the watcher. */
+    final Principal user;
+    /** Whether events include the previous value. */
+    final boolean withPrevious;
+    /** Whether the events of one revision may be split into several responses. */
+    final boolean fragment;
+    /** Whether the client requested periodic progress notifications. */
+    final boolean notifyProgress;
+
     private final boolean puts;
     private final boolean deletes;
-    private final boolean withPrevious;
-    private final boolean fragment;
-    private final boolean notify;
 
     /** The cursor: all earlier revisions were sent or do not match. */
     long next;
@@ -51,25 +57,7 @@ final class Watcher {
         this.deletes = !request.getFiltersList().contains(WatchCreateRequest.FilterType.NODELETE);
         this.withPrevious = request.getPrevKv();
         this.fragment = request.getFragment();
-        this.notify = request.getProgressNotify();
-    }
-
-    WatchStream stream() {
-        return stream;
-    }
-
-    /** Watch id, unique on its stream. */
-    long id() {
-        return id;
-    }
-
-    KeyInterval range() {
-        return range;
-    }
-
-    /** User that created the watcher. */
-    Principal user() {
-        return user;
+        this.notifyProgress = request.getProgressNotify();
     }
 
     /** Approximate memory. The keys count twice, because the index has a copy. */
@@ -81,20 +69,5 @@ final class Watcher {
     /** Whether this event matches the start revision and the filters. The caller has checked the key. */
     boolean matches(WatchedEvent event) {
         return event.revision() >= next && (event.isDelete() ? deletes : puts);
-    }
-
-    /** Whether events include the previous value. */
-    boolean withPrevious() {
-        return withPrevious;
-    }
-
-    /** Whether the events of one revision may be split into several responses. */
-    boolean fragment() {
-        return fragment;
-    }
-
-    /** Whether the client requested periodic progress notifications. */
-    boolean notifyProgress() {
-        return notify;
     }
 }

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.etcd.watch;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -20,17 +21,17 @@ final class WatcherIndex {
     private final AtomicInteger size = new AtomicInteger();
 
     void add(Watcher watcher) {
-        boolean added = watcher.range().single()
+        boolean added = watcher.range.single()
                 ? singleKeys
                         .computeIfAbsent(keyOf(watcher), key -> new LinkedHashSet<>())
                         .add(watcher)
-                : ranges.add(watcher.range(), watcher);
+                : ranges.add(watcher.range, watcher);
         size.addAndGet(added ? 1 : 0);
     }
 
     void remove(Watcher watcher) {
-        if (!watcher.range().single()) {
-            size.addAndGet(ranges.remove(watcher.range(), watcher) ? -1 : 0);
+        if (!watcher.range.single()) {
+            size.addAndGet(ranges.remove(watcher.range, watcher) ? -1 : 0);
             return;
         }
         Set<Watcher> sameKey = singleKeys.get(keyOf(watcher));
@@ -56,7 +57,7 @@ final class WatcherIndex {
      * index.
      */
     void forEachOf(WatchedEvent event, Consumer<Watcher> consumer) {
-        Set<Watcher> sameKey = singleKeys.get(event.key());
+        Set<Watcher> sameKey = singleKeys.get(UnsafeByteOperations.unsafeWrap(event.keyBytes()));
         if (sameKey != null) {
             sameKey.forEach(consumer);
         }
@@ -72,6 +73,6 @@ final class WatcherIndex {
     }
 
     private static ByteString keyOf(Watcher watcher) {
-        return ByteString.copyFrom(watcher.range().from());
+        return ByteString.copyFrom(watcher.range.from());
     }
 }

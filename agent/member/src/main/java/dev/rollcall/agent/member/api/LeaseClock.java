@@ -15,9 +15,7 @@ public interface LeaseClock {
     Future<Long> renew(long leaseId);
 
     /** Like {@link #renew}, for a renewal that a timer has caused. If these are frequent, it waits up to 50 ms for others. */
-    default Future<Long> renewPeriodic(long leaseId) {
-        return renew(leaseId);
-    }
+    Future<Long> renewPeriodic(long leaseId);
 
     /**
      * Completes with the remaining seconds of a lease, rounded down; negative while its expiry is being committed,

@@ -80,6 +80,14 @@ public record MemberConfig(
             boolean existing,
             String token,
             boolean forceNewCluster) {
+        /** The peer URLs in {@link #initialCluster} of all members but this one. */
+        public List<HttpUrl> peerUrlsWithout(String name) {
+            return initialCluster.entrySet().stream()
+                    .filter(member -> !member.getKey().equals(name))
+                    .flatMap(member -> member.getValue().stream())
+                    .toList();
+        }
+
         /** The same settings for a new member of a running cluster. */
         public Bootstrap joining(List<HttpUrl> peerUrls, Map<String, List<HttpUrl>> members) {
             return new Bootstrap(peerUrls, Map.copyOf(members), true, token, false);

@@ -10,9 +10,7 @@ public interface MemberInfo {
     long clusterId();
 
     /** Id that a founding, a restore or {@code --force-new-cluster} changes; 0 while it is unknown. */
-    default long storeId() {
-        return 0;
-    }
+    long storeId();
 
     long memberId();
 
@@ -20,14 +18,10 @@ public interface MemberInfo {
     SoftState soft();
 
     /** Whether this member knew a leader within this time. */
-    default boolean hadLeaderWithin(long ms) {
-        return soft().leader() != 0;
-    }
+    boolean hadLeaderWithin(long ms);
 
     /** Whether this member has known no leader since its start. */
-    default boolean awaitsFirstLeader() {
-        return false;
-    }
+    boolean awaitsFirstLeader();
 
     long commitIndex();
 
@@ -43,9 +37,7 @@ public interface MemberInfo {
     long dbSizeQuotaBytes();
 
     /** The {@link #dbSizeBytes} at which the disk would be short of space. */
-    default long dbSizeDiskLimitBytes() {
-        return Long.MAX_VALUE;
-    }
+    long dbSizeDiskLimitBytes();
 
     /** Heap limit for the index of keys and revisions. */
     long indexQuotaBytes();
@@ -57,17 +49,12 @@ public interface MemberInfo {
      * Other members that cannot apply commands of this kind, because they run an older version, or may not, because they have not
      * connected since this member was started. Such a command would stop them.
      */
-    default List<Long> withoutSupportFor(CommandKind kind) {
-        return List.of();
-    }
+    List<Long> withoutSupportFor(CommandKind kind);
 
     /** The next membership change that this leader makes by itself, and its reason; empty if there is none. */
-    default String plannedChange() {
-        return "";
-    }
+    String plannedChange();
 
     /** Progress of a snapshot that this member is receiving, as text; null if there is none. */
-    default @Nullable String arriving() {
-        return null;
-    }
+    @Nullable
+    String arriving();
 }

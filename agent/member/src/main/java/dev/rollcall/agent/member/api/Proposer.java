@@ -1,5 +1,7 @@
 package dev.rollcall.agent.member.api;
 
+import dev.rollcall.storage.api.AlarmRequest;
+import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.CommandResult;
 import dev.rollcall.storage.auth.Principal;
@@ -27,5 +29,13 @@ public interface Proposer {
     /** Proposes a command of this member itself, of a kind that requires no permission. */
     default Future<CommandResult> propose(CommandKind kind, byte[] body, long timeoutMs) {
         return propose(kind, body, Principal.ANONYMOUS, timeoutMs);
+    }
+
+    /** Proposes to raise or to disarm the NOSPACE alarm of a member. */
+    default Future<CommandResult> proposeNoSpace(AlarmRequest.AlarmAction action, long member) {
+        AlarmRequest.Builder request =
+                AlarmRequest.newBuilder().setAction(action).setMemberID(member);
+        return propose(
+                CommandKind.ALARM, request.setAlarm(AlarmType.NOSPACE).build().toByteArray(), 0);
     }
 }

@@ -11,7 +11,5 @@ public interface ReadIndex {
     Future<Void> await(long timeoutMs);
 
     /** Like {@link #await}, for a read that a timer has caused. If these are frequent, it waits up to 50 ms for others. */
-    default Future<Void> awaitPeriodic(long timeoutMs) {
-        return await(timeoutMs);
-    }
+    Future<Void> awaitPeriodic(long timeoutMs);
 }

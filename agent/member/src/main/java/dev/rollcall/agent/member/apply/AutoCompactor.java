@@ -49,18 +49,14 @@ public final class AutoCompactor {
      */
     public void start(Vertx vertx) {
         if (config.mode() != AutoCompaction.Mode.OFF) {
-            timer = vertx.setPeriodic(Math.max(1_000, interval().toMillis()), id -> run());
+            boolean periodic = config.mode() == AutoCompaction.Mode.PERIODIC;
+            Duration interval = periodic ? config.retention().dividedBy(SAMPLES_PER_RETENTION) : REVISION_INTERVAL;
+            timer = vertx.setPeriodic(Math.max(1_000, interval.toMillis()), id -> run());
         }
     }
 
     public void stop(Vertx vertx) {
         vertx.cancelTimer(timer);
-    }
-
-    private Duration interval() {
-        return config.mode() == AutoCompaction.Mode.PERIODIC
-                ? config.retention().dividedBy(SAMPLES_PER_RETENTION)
-                : REVISION_INTERVAL;
     }
 
     /** Takes a sample and compacts revisions beyond the retention. Not thread-safe. */

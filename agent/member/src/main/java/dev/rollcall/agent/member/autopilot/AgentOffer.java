@@ -53,10 +53,8 @@ public record AgentOffer(String name, List<String> peerUrls, String zone, long m
             JsonArray given = offer.getValue("peerUrls") instanceof JsonArray array ? array : new JsonArray();
             List<String> urls =
                     HttpUrl.ofPeer(given.stream().map(String::valueOf).toList());
-            return name.isEmpty() || urls.isEmpty()
-                    ? null
-                    : new AgentOffer(
-                            name, urls, text(offer, "zone"), Long.parseUnsignedLong(text(offer, "member"), 16));
+            long member = Long.parseUnsignedLong(text(offer, "member"), 16);
+            return name.isEmpty() || urls.isEmpty() ? null : new AgentOffer(name, urls, text(offer, "zone"), member);
         } catch (DecodeException | ClassCastException | NumberFormatException e) {
             return null;
         }

@@ -25,7 +25,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -82,25 +84,19 @@ public final class Autopilot {
     /** @param raft status of the local member */
     public Autopilot(
             Vertx vertx, MemberConfig config, Supplier<RaftStatus> raft, ReplicatedState state, Changes changes) {
-        MemberConfig.Voters voters = config.voters();
+        int replaceDeadAfterS = (int) config.voters().replaceDeadAfter().toSeconds();
         this.vertx = vertx;
         this.settings = new VoterPlan.Settings(
-                voters.count(),
-                (int) voters.replaceDeadAfter().toSeconds(),
-                config.limits().maxLearners());
+                config.voters().count(), replaceDeadAfterS, config.limits().maxLearners());
         this.raft = raft;
         this.state = state;
         this.changes = changes;
     }
 
     public void start() {
+        Callable<Object> check = Executors.callable(this::check);
         timer = vertx.setPeriodic(
-                INTERVAL_MS,
-                id -> vertx.executeBlocking(() -> {
-                            check();
-                            return true;
-                        })
-                        .onFailure(this::checkFailed));
+                INTERVAL_MS, id -> vertx.executeBlocking(check).onFailure(this::checkFailed));
     }
 
     private void checkFailed(Throwable cause) {
@@ -191,25 +187,20 @@ public final class Autopilot {
     }
 
     private void perform(VoterPlan.Step step) {
-        CommandKind kind;
-        Message.Builder request;
-        switch (step.action()) {
-            case ADD -> {
-                kind = CommandKind.MEMBER_ADD;
-                request = Member.newBuilder()
+        CommandKind kind = switch (step.action()) {
+            case ADD -> CommandKind.MEMBER_ADD;
+            case PROMOTE -> CommandKind.MEMBER_PROMOTE;
+            default -> CommandKind.MEMBER_REMOVE;
+        };
+        Message.Builder request = switch (step.action()) {
+            case ADD ->
+                Member.newBuilder()
                         .setID(VoterPlan.managedId(random.nextLong()))
                         .addAllPeerURLs(Objects.requireNonNull(step.agent()).peerUrls())
                         .setIsLearner(true);
-            }
-            case PROMOTE -> {
-                kind = CommandKind.MEMBER_PROMOTE;
-                request = MemberPromoteRequest.newBuilder().setID(step.member());
-            }
-            default -> {
-                kind = CommandKind.MEMBER_REMOVE;
-                request = MemberRemoveRequest.newBuilder().setID(step.member());
-            }
-        }
+            case PROMOTE -> MemberPromoteRequest.newBuilder().setID(step.member());
+            default -> MemberRemoveRequest.newBuilder().setID(step.member());
+        };
         MemberRow removed =
                 step.action() == VoterPlan.Action.REMOVE ? state.members().get(step.member()) : null;
         changes.propose(kind, request.build().toByteArray(), term)

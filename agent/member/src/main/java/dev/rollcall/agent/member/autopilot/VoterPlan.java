@@ -10,6 +10,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -129,26 +131,23 @@ final class VoterPlan {
                             + " voters with --voters 3";
             return new Step(Action.WAIT, 0, null, cluster.offers().isEmpty() ? "" : why);
         }
-        boolean changing = cluster.members().stream()
-                .map(member -> member.row().role())
-                .anyMatch(role -> role != MemberRole.VOTER && role != MemberRole.LEARNER);
+        boolean changing = count(member -> !member.votes() && member.row().role() != MemberRole.LEARNER) > 0;
         if (changing || cluster.leaderForS() < Math.min(SETTLE_S, settings.replaceDeadAfterS())) {
             return new Step(Action.WAIT, 0, null, "");
         }
-        Step step = removeLostMember();
-        if (step == null) {
-            step = removeDeadLearner();
+        List<Supplier<@Nullable Step>> rules = List.of(
+                this::removeLostMember,
+                this::removeDeadLearner,
+                this::promote,
+                this::removeDeadVoter,
+                this::addLearner);
+        for (Supplier<@Nullable Step> rule : rules) {
+            Step step = rule.get();
+            if (step != null) {
+                return step;
+            }
         }
-        if (step == null) {
-            step = promote();
-        }
-        if (step == null) {
-            step = removeDeadVoter();
-        }
-        if (step == null) {
-            step = addLearner();
-        }
-        return step == null ? new Step(Action.WAIT, 0, null, String.join("; ", notes)) : step;
+        return new Step(Action.WAIT, 0, null, String.join("; ", notes));
     }
 
     /** An agent that runs without data cannot be the member that it was: that member's votes and log are lost. */
@@ -185,10 +184,8 @@ final class VoterPlan {
                 after = starting ? Math.min(MAX_START_S, Math.max(START_S, after)) : Math.min(START_S, after);
             }
             if (learner.isManagedLearner() && learner.silentS() >= after) {
-                return remove(
-                        learner,
-                        "removing " + (learner.row().started() ? "the learner " : "") + learner.name()
-                                + ", which has been unreachable for " + duration(after));
+                String name = (learner.row().started() ? "the learner " : "") + learner.name();
+                return remove(learner, "removing " + name + ", which has been unreachable for " + duration(after));
             }
         }
         return null;
@@ -208,18 +205,14 @@ final class VoterPlan {
         }
         // An even number of voters tolerates no more failures than one less, so it is only a step to the next odd one.
         boolean more = !candidates().isEmpty()
-                || cluster.members().stream()
-                        .anyMatch(other -> !other.equals(learner) && other.isManagedLearner() && other.inContact());
+                || count(other -> !other.equals(learner) && other.isManagedLearner() && other.inContact()) > 0;
         if (next % 2 == 0 && !(missing > 1 && more)) {
             notes.add(learner.name() + " stays a learner, because " + next + " voters tolerate no more failures than "
                     + voters.size() + ": start another agent with --role auto");
             return null;
         }
-        return new Step(
-                Action.PROMOTE,
-                learner.row().id(),
-                null,
-                "promoting " + learner.name() + " to voter " + next + " of " + settings.voters());
+        String reason = "promoting " + learner.name() + " to voter " + next + " of " + settings.voters();
+        return new Step(Action.PROMOTE, learner.row().id(), null, reason);
     }
 
     private @Nullable Step removeDeadVoter() {
@@ -236,17 +229,16 @@ final class VoterPlan {
                     + " quorum");
             return null;
         }
-        return remove(
-                dead,
-                "removing " + dead.name() + ", which has been unreachable for "
-                        + duration(settings.replaceDeadAfterS())
-                        + ": " + replacement.name() + " will replace it");
+        String reason = "removing " + dead.name() + ", which has been unreachable for "
+                + duration(settings.replaceDeadAfterS())
+                + ": " + replacement.name() + " will replace it";
+        return remove(dead, reason);
     }
 
     private @Nullable Step addLearner() {
         List<AgentOffer> candidates = candidates();
-        boolean replaceable = !candidates.isEmpty()
-                || cluster.members().stream().anyMatch(member -> member.isManagedLearner() && !isDead(member));
+        boolean replaceable =
+                !candidates.isEmpty() || count(member -> member.isManagedLearner() && !isDead(member)) > 0;
         for (Health voter : voters) {
             if (!isInContact(voter) && voter.silentS() >= UNREACHABLE_S) {
                 String then = !replaceable
@@ -257,9 +249,7 @@ final class VoterPlan {
                 notes.add(voter.name() + " is unreachable: " + then);
             }
         }
-        long available = cluster.members().stream()
-                .filter(member -> member.isManagedLearner() || (member.votes() && !isDead(member)))
-                .count();
+        long available = count(member -> member.isManagedLearner() || (member.votes() && !isDead(member)));
         if (candidates.isEmpty() || available >= settings.voters()) {
             return null;
         }
@@ -271,9 +261,7 @@ final class VoterPlan {
                 return null;
             }
         }
-        long learners = cluster.members().stream()
-                .filter(member -> member.row().role() == MemberRole.LEARNER)
-                .count();
+        long learners = count(member -> member.row().role() == MemberRole.LEARNER);
         if (learners >= settings.maxLearners()) {
             if (notes.isEmpty()) {
                 notes.add(best.name() + " will join when another learner has been promoted (--max-learners "
@@ -281,12 +269,9 @@ final class VoterPlan {
             }
             return null;
         }
-        return new Step(
-                Action.ADD,
-                0,
-                best,
-                "adding " + best.name() + " as a learner: " + available + " of " + settings.voters()
-                        + " voters are available");
+        String reason = "adding " + best.name() + " as a learner: " + available + " of " + settings.voters()
+                + " voters are available";
+        return new Step(Action.ADD, 0, best, reason);
     }
 
     private static boolean isOnLoopback(List<String> urls) {
@@ -326,10 +311,12 @@ final class VoterPlan {
                 .orElse(null);
     }
 
+    private long count(Predicate<Health> condition) {
+        return cluster.members().stream().filter(condition).count();
+    }
+
     private long membersIn(String zone) {
-        return cluster.members().stream()
-                .filter(member -> !isDead(member) && zoneOf(member).equals(zone))
-                .count();
+        return count(member -> !isDead(member) && zoneOf(member).equals(zone));
     }
 
     private String zoneOf(Health member) {
@@ -362,9 +349,7 @@ final class VoterPlan {
         if (!member.votes()) {
             return true;
         }
-        long rest = voters.stream()
-                .filter(voter -> !voter.equals(member) && isInContact(voter))
-                .count();
+        long rest = count(other -> other.votes() && !other.equals(member) && isInContact(other));
         return member.row().id() != cluster.self() && rest >= quorum(voters.size() - 1);
     }
 

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.member.consensus;
 
 import io.vertx.core.Context;
-import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -15,11 +14,7 @@ public final class CompletionBatch {
     private final IdentityHashMap<Context, List<Runnable>> byLoop = new IdentityHashMap<>();
     private final List<Runnable> direct = new ArrayList<>();
 
-    /** The caller's event loop, null if it is on another thread. */
-    public static @Nullable Context currentLoop() {
-        return Vertx.currentContext();
-    }
-
+    /** @param loop the caller's event loop, null if it is on another thread */
     public void add(@Nullable Context loop, Runnable completion) {
         if (loop == null) {
             direct.add(completion);

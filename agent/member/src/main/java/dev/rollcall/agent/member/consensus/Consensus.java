@@ -55,6 +55,10 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
         void tick(boolean due);
     }
 
+    /** What the raft thread calls. These objects need this one for their construction. */
+    public record Parts(
+            RaftDriver driver, Peers peers, Applier applier, LinearizableReads reads, MemberChanges changes) {}
+
     private final SerialExecutor executor;
     /** Number of tasks that an event loop has posted since its last inline run; 0 if none is scheduled. */
     private final ThreadLocal<int[]> postedTasks = ThreadLocal.withInitial(() -> new int[1]);
@@ -63,11 +67,7 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
     private final Fatal fatal;
     private final MemberEvents events;
     private final List<RaftComponent> components = new ArrayList<>();
-    private @Nullable RaftDriver driver;
-    private @Nullable Peers peers;
-    private @Nullable Applier applier;
-    private @Nullable LinearizableReads reads;
-    private @Nullable MemberChanges changes;
+    private @Nullable Parts parts;
     private @Nullable SoftState changed;
     /** Ticks since the last call of the components' timers. */
     private int ticks;
@@ -92,21 +92,11 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
     }
 
     /** Connects the components. Must be called before {@link #start}. */
-    public void connect(
-            RaftDriver raftDriver,
-            Peers peerStreams,
-            Applier apply,
-            LinearizableReads readIndex,
-            MemberChanges memberChanges,
-            List<? extends RaftComponent> others) {
-        driver = raftDriver;
-        changes = memberChanges;
-        peers = peerStreams;
-        applier = apply;
-        reads = readIndex;
+    public void connect(Parts all, List<? extends RaftComponent> others) {
+        parts = all;
         components.addAll(others);
-        components.add(readIndex); // last, so that a round requested by another component begins in the same batch
-        status = raftDriver.status();
+        components.add(all.reads); // last, so that a round requested by another component begins in the same batch
+        status = all.driver.status();
     }
 
     /**
@@ -162,16 +152,12 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
             here.runOnContext(v -> {
                 int tasks = count[0];
                 count[0] = 0;
-                runInlineOrWake(tasks);
+                if (tasks <= INLINE_TASKS_MAX) {
+                    executor.runInline();
+                } else {
+                    executor.wake();
+                }
             });
-        }
-    }
-
-    private void runInlineOrWake(int tasks) {
-        if (tasks <= INLINE_TASKS_MAX) {
-            executor.runInline();
-        } else {
-            executor.wake();
         }
     }
 
@@ -187,7 +173,7 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
 
     @Override
     public ProposalResult proposeChange(Command command) {
-        return required(changes).propose(command, driver());
+        return required(parts).changes.propose(command, driver());
     }
 
     @Override
@@ -197,7 +183,7 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
 
     /** Raft thread. */
     public RaftDriver driver() {
-        return required(driver);
+        return required(parts).driver;
     }
 
     /** Status as of the last flush. Any thread. */
@@ -259,7 +245,7 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
     public void tick() {
         driver().tick();
         ticks = (ticks + 1) % TICKS_PER_TIMER;
-        required(applier).tick(ticks == 0);
+        required(parts).applier.tick(ticks == 0);
         if (ticks == 0) {
             long now = System.nanoTime();
             components.forEach(component -> component.onTimer(now));
@@ -287,7 +273,7 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
                 lastLeader = now.leader();
                 events.leaderChanged(now);
             }
-            required(applier).leadership(now);
+            required(parts).applier.leadership(now);
             components.forEach(component -> component.leadership(now));
             executor.post(() -> {}); // flushes what the components have just proposed
         }
@@ -304,7 +290,7 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
 
     @Override
     public void send(List<Message> messages) {
-        Peers out = required(peers);
+        Peers out = required(parts).peers;
         for (Message message : messages) {
             if (message instanceof Message.SnapshotChunk) {
                 out.sendSnapshot(message.to(), MessageCodec.encode(message));
@@ -317,14 +303,14 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
 
     @Override
     public void apply(List<Entry> committed) {
-        required(applier).apply(committed);
+        required(parts).applier.apply(committed);
     }
 
     @Override
     public void restored(SnapshotMeta snapshot) {
         generation++;
         components.forEach(RaftComponent::restored);
-        required(applier).restored(snapshot);
+        required(parts).applier.restored(snapshot);
     }
 
     @Override
@@ -334,12 +320,12 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
 
     @Override
     public void readReady(long id, long index) {
-        required(reads).ready(id, index);
+        required(parts).reads.ready(id, index);
     }
 
     @Override
     public void readFailed(long id) {
-        required(reads).failed(id);
+        required(parts).reads.failed(id);
     }
 
     @Override

@@ -4,12 +4,12 @@ import dev.rollcall.agent.member.api.LeaderMover;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.member.MemberTable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -37,11 +37,8 @@ public final class LeadershipTransfer implements LeaderMover, RaftComponent {
     @Override
     public Future<Void> moveLeader(long target, long timeoutMs) {
         long wait = timeoutMs <= 0 ? requestTimeoutMs : Math.min(timeoutMs, requestTimeoutMs);
-        PendingTransfer call = new PendingTransfer(
-                target,
-                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait),
-                CompletionBatch.currentLoop(),
-                Promise.promise());
+        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait);
+        PendingTransfer call = new PendingTransfer(target, deadlineNanos, Vertx.currentContext(), Promise.promise());
         consensus.post(() -> begin(call));
         return call.promise().future();
     }
@@ -49,9 +46,9 @@ public final class LeadershipTransfer implements LeaderMover, RaftComponent {
     private void begin(PendingTransfer call) {
         MemberRow row = members.get(call.target());
         if (consensus.softState().role() != Role.LEADER) {
-            fail(call, EtcdError.NOT_LEADER.exception());
+            fail(call, EtcdError.NOT_LEADER);
         } else if (row == null || !row.role().votes()) {
-            fail(call, EtcdError.BAD_LEADER_TRANSFEREE.exception());
+            fail(call, EtcdError.BAD_LEADER_TRANSFEREE);
         } else if (call.target() == self) {
             succeed(call);
         } else {
@@ -82,7 +79,7 @@ public final class LeadershipTransfer implements LeaderMover, RaftComponent {
             if (now.leader() == call.target()) {
                 succeed(call);
             } else if (aborted || call.deadlineNanos() - nowNanos <= 0) {
-                fail(call, EtcdError.TIMEOUT_LEADER_TRANSFER.exception());
+                fail(call, EtcdError.TIMEOUT_LEADER_TRANSFER);
             } else {
                 rest.add(call);
             }
@@ -94,8 +91,8 @@ public final class LeadershipTransfer implements LeaderMover, RaftComponent {
         responses.add(call.loop(), () -> call.promise().tryComplete());
     }
 
-    private void fail(PendingTransfer call, EtcdException why) {
-        responses.add(call.loop(), () -> call.promise().tryFail(why));
+    private void fail(PendingTransfer call, EtcdError why) {
+        responses.add(call.loop(), () -> call.promise().tryFail(why.exception()));
     }
 
     @Override
@@ -105,7 +102,7 @@ public final class LeadershipTransfer implements LeaderMover, RaftComponent {
 
     /** Fails the pending calls. Call it after the raft thread has stopped. */
     public void stop() {
-        pending.forEach(call -> fail(call, EtcdError.STOPPED.exception()));
+        pending.forEach(call -> fail(call, EtcdError.STOPPED));
         pending = new ArrayList<>();
         responses.flush();
     }

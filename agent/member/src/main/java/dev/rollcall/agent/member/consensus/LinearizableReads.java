@@ -6,6 +6,7 @@ import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -88,7 +89,7 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
         if (pendingCount.get() >= MAX_WAITING) {
             return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
-        Context loop = CompletionBatch.currentLoop();
+        Context loop = Vertx.currentContext();
         Promise<Void> promise = Promise.promise();
         long wait = timeoutMs <= 0 ? requestTimeoutMs : Math.min(timeoutMs, requestTimeoutMs);
         pendingCount.incrementAndGet();

@@ -5,6 +5,7 @@ import dev.rollcall.storage.apply.CommandResult;
 import dev.rollcall.storage.auth.Principal;
 import io.vertx.core.Context;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import org.jspecify.annotations.Nullable;
 
 /** A proposed command whose caller waits until this member has applied it. */
@@ -14,7 +15,7 @@ final class PendingProposal {
     final byte[] body;
     final Principal principal;
     final long deadlineNanos;
-    final @Nullable Context loop;
+    final @Nullable Context loop = Vertx.currentContext(); // of the caller, which creates this object
     final Promise<CommandResult> promise = Promise.promise();
     /** Term of the leader that received the command, 0 if none has. Raft thread only. */
     long term;
@@ -26,18 +27,11 @@ final class PendingProposal {
      */
     boolean maybeInSnapshot;
 
-    PendingProposal(
-            long requestId,
-            CommandKind kind,
-            byte[] body,
-            Principal principal,
-            long deadlineNanos,
-            @Nullable Context loop) {
+    PendingProposal(long requestId, CommandKind kind, byte[] body, Principal principal, long deadlineNanos) {
         this.requestId = requestId;
         this.kind = kind;
         this.body = body;
         this.principal = principal;
         this.deadlineNanos = deadlineNanos;
-        this.loop = loop;
     }
 }

@@ -96,13 +96,8 @@ public final class Proposals implements Proposer, RaftComponent {
             return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         long wait = timeoutMs <= 0 ? requestTimeoutMs : Math.min(timeoutMs, requestTimeoutMs);
-        PendingProposal proposal = new PendingProposal(
-                ids.incrementAndGet(),
-                kind,
-                body,
-                principal,
-                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait),
-                CompletionBatch.currentLoop());
+        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait);
+        PendingProposal proposal = new PendingProposal(ids.incrementAndGet(), kind, body, principal, deadlineNanos);
         pending.put(proposal.requestId, proposal);
         pendingBytes.addAndGet(body.length);
         raft.postProposal(() -> route(proposal), body.length);

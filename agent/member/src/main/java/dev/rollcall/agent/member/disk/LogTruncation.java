@@ -1,14 +1,14 @@
 package dev.rollcall.agent.member.disk;
 
 import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.member.consensus.Consensus;
 import dev.rollcall.agent.member.consensus.RaftComponent;
+import dev.rollcall.agent.member.membership.MemberFiles;
 import dev.rollcall.raft.core.RaftStatus;
-import dev.rollcall.raft.driver.RaftDriver;
 import dev.rollcall.storage.sqlite.SqliteLog;
+import dev.rollcall.storage.sqlite.SqliteSnapshots;
 import dev.rollcall.storage.sqlite.SqliteState;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /**
  * Truncates the beginning of the log. Keeps every entry that is not yet durable in the state file, a number of entries
@@ -20,32 +20,27 @@ public final class LogTruncation implements RaftComponent {
 
     private final MemberConfig.Snapshots limits;
     private final SqliteLog log;
-    private final Supplier<SqliteState> file;
-    private final Supplier<RaftDriver> driver;
-    private final LongSupplier keepsAbove;
+    private final MemberFiles files;
+    private final Consensus consensus;
+    private final SqliteSnapshots snapshots;
     private long lastThrough;
     private long lastBase;
     private long lastTruncateNanos;
     private long checkpointRequestedNanos = System.nanoTime() - REQUEST_INTERVAL_NANOS;
 
-    /** @param keepsAbove {@code SqliteSnapshots.retainedLogIndex} */
     public LogTruncation(
-            MemberConfig.Snapshots limits,
-            SqliteLog log,
-            Supplier<SqliteState> file,
-            Supplier<RaftDriver> driver,
-            LongSupplier keepsAbove) {
+            MemberConfig.Snapshots limits, MemberFiles files, Consensus consensus, SqliteSnapshots snapshots) {
         this.limits = limits;
-        this.log = log;
-        this.file = file;
-        this.driver = driver;
-        this.keepsAbove = keepsAbove;
+        this.log = files.log();
+        this.files = files;
+        this.consensus = consensus;
+        this.snapshots = snapshots;
     }
 
     @Override
     public void onTimer(long nowNanos) {
-        SqliteState state = file.get();
-        RaftStatus status = driver.get().status();
+        SqliteState state = files.file();
+        RaftStatus status = consensus.driver().status();
         long safe = Math.min(state.checkpointedIndex(), status.log().applied());
         long wanted = Math.max(status.log().applied() - limits.catchUpEntries(), log.tailStart());
         boolean behind = status.log().applied() - safe >= limits.count() || log.tailStart() > safe;
@@ -53,7 +48,7 @@ public final class LogTruncation implements RaftComponent {
             checkpointRequestedNanos = nowNanos;
             state.checkpointSoon();
         }
-        long sent = Math.min(driver.get().truncatableThrough(), keepsAbove.getAsLong());
+        long sent = Math.min(consensus.driver().truncatableThrough(), snapshots.retainedLogIndex());
         long through = Math.min(Math.min(safe, wanted), sent);
         if (through >= status.log().first() && isWorthTruncating(through, nowNanos)) {
             log.truncate(through);

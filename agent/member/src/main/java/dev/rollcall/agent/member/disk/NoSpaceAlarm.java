@@ -1,11 +1,9 @@
 package dev.rollcall.agent.member.disk;
 
 import dev.rollcall.agent.member.api.Proposer;
-import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AlarmRequest.AlarmAction;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.apply.AlarmTable;
-import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.row.AlarmRow;
 import dev.rollcall.storage.sqlite.DiskSpace;
 import io.vertx.core.Context;
@@ -61,20 +59,9 @@ public final class NoSpaceAlarm {
         }
         next = CHECKING;
         vertx.executeBlocking(this::requiredAction)
-                .<Void>compose(action -> action == AlarmAction.GET
-                        ? Future.succeededFuture()
-                        : proposer.propose(CommandKind.ALARM, request(action), 0)
-                                .onSuccess(done -> log.info(
-                                        "NOSPACE alarm {}", action == AlarmAction.ACTIVATE ? "raised" : "disarmed"))
-                                .mapEmpty())
-                .onComplete(done -> {
-                    if (done.failed()) {
-                        log.debug(
-                                "NOSPACE alarm: proposal failed, will retry: {}",
-                                done.cause().getMessage());
-                    }
-                    next = vertx.setTimer(CHECK_INTERVAL_MS, id -> checkAndPropose());
-                });
+                .compose(action -> action == AlarmAction.GET ? Future.succeededFuture() : propose(action))
+                .onFailure(e -> log.debug("NOSPACE alarm: proposal failed, will retry: {}", e.getMessage()))
+                .onComplete(done -> next = vertx.setTimer(CHECK_INTERVAL_MS, id -> checkAndPropose()));
     }
 
     public void stop() {
@@ -98,12 +85,9 @@ public final class NoSpaceAlarm {
         return AlarmAction.GET;
     }
 
-    private byte[] request(AlarmAction action) {
-        return AlarmRequest.newBuilder()
-                .setAction(action)
-                .setMemberID(alarm.memberId())
-                .setAlarm(AlarmType.NOSPACE)
-                .build()
-                .toByteArray();
+    private Future<Void> propose(AlarmAction action) {
+        return proposer.proposeNoSpace(action, alarm.memberId())
+                .onSuccess(done -> log.info("NOSPACE alarm {}", action == AlarmAction.ACTIVATE ? "raised" : "disarmed"))
+                .mapEmpty();
     }
 }

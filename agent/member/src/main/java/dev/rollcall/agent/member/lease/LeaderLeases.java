@@ -11,6 +11,8 @@ import dev.rollcall.storage.lease.Lessor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 
 /**
  * The leader's lease clock, on the apply thread: counts lease time, renews leases, and proposes the removal of expired
@@ -18,31 +20,20 @@ import java.util.OptionalLong;
  * can be missing.
  */
 public final class LeaderLeases {
-    /** Sends the result of a batch to the requesting member. */
-    @FunctionalInterface
-    interface Responder {
-        void send(LeaseRenewalResult result);
-    }
-
-    /**
-     * Proposes lease expiries on the raft thread, which calls {@link #expiryNotProposed} if this member is no longer
-     * leader in that term.
-     */
-    @FunctionalInterface
-    public interface Expirer {
-        void propose(byte[] body, long term);
-    }
-
     /** A batch with a lease whose expiry is being committed. It is processed again after the next applied batch. */
-    private record Deferred(LeaseRenewalBatch batch, Responder responder) {}
+    private record Deferred(LeaseRenewalBatch batch, Consumer<LeaseRenewalResult> responder) {}
 
     private final Lessor lessor;
-    private final Expirer expirer;
+    private final ObjLongConsumer<byte[]> expirer;
     private List<Deferred> deferred = new ArrayList<>();
     /** Term in which this member is leader, even before its no-op is applied; 0 if it is not. */
     private long term;
 
-    public LeaderLeases(Lessor lessor, Expirer expirer) {
+    /**
+     * @param expirer proposes lease expiries for a term on the raft thread, which calls {@link #expiryNotProposed} if this
+     *     member is no longer leader in that term
+     */
+    public LeaderLeases(Lessor lessor, ObjLongConsumer<byte[]> expirer) {
         this.lessor = lessor;
         this.expirer = expirer;
     }
@@ -64,7 +55,7 @@ public final class LeaderLeases {
     public void tick() {
         List<LeaseExpiry.Item> due = lessor.tick();
         if (!due.isEmpty()) {
-            expirer.propose(new LeaseExpiry(due).encode(), lessor.term());
+            expirer.accept(new LeaseExpiry(due).encode(), lessor.term());
         }
     }
 
@@ -74,17 +65,17 @@ public final class LeaderLeases {
 
     /**
      * Processes a batch, if this member is still leader in {@code provenTerm}. A ReadIndex round that began after the
-     * batch arrived has confirmed its leadership.
+     * batch arrived has confirmed its leadership. The responder sends the result to the requesting member.
      */
-    void process(long provenTerm, LeaseRenewalBatch batch, Responder responder) {
+    void process(long provenTerm, LeaseRenewalBatch batch, Consumer<LeaseRenewalResult> responder) {
         if (!lessor.leading() || lessor.term() != provenTerm) {
-            responder.send(new LeaseRenewalResult(batch.batchId(), false, new long[0]));
+            responder.accept(LeaseRenewalResult.notLeader(batch));
         } else if (!tryProcess(batch, responder)) {
             deferred.add(new Deferred(batch, responder));
         }
     }
 
-    private boolean tryProcess(LeaseRenewalBatch batch, Responder responder) {
+    private boolean tryProcess(LeaseRenewalBatch batch, Consumer<LeaseRenewalResult> responder) {
         long[] seconds = new long[batch.requests().size()];
         for (int i = 0; i < seconds.length; i++) {
             Request request = batch.requests().get(i);
@@ -93,7 +84,7 @@ public final class LeaderLeases {
                 return false;
             }
         }
-        responder.send(new LeaseRenewalResult(batch.batchId(), true, seconds));
+        responder.accept(new LeaseRenewalResult(batch.batchId(), true, seconds));
         return true;
     }
 

@@ -17,8 +17,8 @@ import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -27,6 +27,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,12 +45,7 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
     private record PendingRequest(
             Request request, long deadlineNanos, @Nullable Context loop, Promise<Long> promise) {}
 
-    private record Batch(List<PendingRequest> requests, long sentAtNanos) {
-        LeaseRenewalBatch message(long id) {
-            return new LeaseRenewalBatch(
-                    id, requests.stream().map(PendingRequest::request).toList());
-        }
-    }
+    private record Batch(List<PendingRequest> requests, long sentAtNanos) {}
 
     private final long requestTimeoutMs;
     private final RaftPort raft;
@@ -102,11 +98,8 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
             pendingCount.decrementAndGet();
             return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
-        PendingRequest pending = new PendingRequest(
-                request,
-                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(requestTimeoutMs),
-                CompletionBatch.currentLoop(),
-                Promise.promise());
+        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(requestTimeoutMs);
+        PendingRequest pending = new PendingRequest(request, deadlineNanos, Vertx.currentContext(), Promise.promise());
         if (!(mayWait && periodic.hold(pending))) {
             queued.add(pending);
             raft.post(() -> {});
@@ -131,14 +124,12 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
         SoftState now = raft.softState();
         long id = ++lastBatch;
         Batch batch = new Batch(requests, System.nanoTime());
+        LeaseRenewalBatch message = new LeaseRenewalBatch(
+                id, requests.stream().map(PendingRequest::request).toList());
         if (now.role() == Role.LEADER) {
             batches.put(id, batch);
-            processAsLeader(now.term(), batch.message(id), result -> raft.post(() -> resultReceived(result)));
-        } else if (now.leader() != 0
-                && peers.call(
-                        now.leader(),
-                        FrameType.LEASE_RENEWALS,
-                        batch.message(id).encode())) {
+            processAsLeader(now.term(), message, result -> raft.post(() -> resultReceived(result)));
+        } else if (now.leader() != 0 && peers.call(now.leader(), FrameType.LEASE_RENEWALS, message.encode())) {
             batches.put(id, batch);
         } else {
             retries.addAll(requests);
@@ -148,24 +139,21 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
     /** Handles a batch from a peer that takes this member for the leader. */
     public void batchReceived(long from, LeaseRenewalBatch batch) {
         SoftState now = raft.softState();
+        Consumer<LeaseRenewalResult> responder =
+                result -> peers.call(from, FrameType.LEASE_RENEWAL_RESULT, result.encode());
         if (now.role() == Role.LEADER) {
-            processAsLeader(
-                    now.term(), batch, result -> peers.call(from, FrameType.LEASE_RENEWAL_RESULT, result.encode()));
+            processAsLeader(now.term(), batch, responder);
         } else {
-            peers.call(from, FrameType.LEASE_RENEWAL_RESULT, notLeader(batch).encode());
+            responder.accept(LeaseRenewalResult.notLeader(batch));
         }
     }
 
     /** Confirms leadership with a new ReadIndex round, then processes the batch. */
-    private void processAsLeader(long term, LeaseRenewalBatch batch, LeaderLeases.Responder responder) {
+    private void processAsLeader(long term, LeaseRenewalBatch batch, Consumer<LeaseRenewalResult> responder) {
         reads.confirm(
                 System.nanoTime() + BATCH_TIMEOUT_NANOS,
                 out -> leader.process(term, batch, responder),
-                () -> responder.send(notLeader(batch)));
-    }
-
-    private static LeaseRenewalResult notLeader(LeaseRenewalBatch batch) {
-        return new LeaseRenewalResult(batch.batchId(), false, new long[0]);
+                () -> responder.accept(LeaseRenewalResult.notLeader(batch)));
     }
 
     /** Handles the result of a batch that this member sent. */
@@ -188,9 +176,7 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
 
     @Override
     public void leadership(SoftState now) {
-        for (Batch batch : batches.values()) {
-            retries.addAll(batch.requests());
-        }
+        batches.values().forEach(batch -> retries.addAll(batch.requests()));
         batches.clear();
         retry();
     }
@@ -230,10 +216,9 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
     public void stop() {
         stopped = true;
         periodic.release(queued);
-        Collection<PendingRequest> left = new ArrayList<>(queued);
-        left.addAll(retries);
-        batches.values().forEach(batch -> left.addAll(batch.requests()));
-        left.forEach(this::fail);
+        queued.forEach(this::fail);
+        retries.forEach(this::fail);
+        batches.values().forEach(batch -> batch.requests().forEach(this::fail));
         responses.flush();
     }
 }

@@ -38,17 +38,13 @@ final class ClusterJoin {
     private final PeerTls tls;
     private final List<String> ownUrls;
     private final Map<String, List<String>> initialCluster = new TreeMap<>();
-    private final List<HttpUrl> others = new ArrayList<>();
+    private final List<HttpUrl> others;
 
     ClusterJoin(MemberConfig config) {
         this.name = config.name();
         this.tls = new PeerTls(config.peerTls(), config.peerAddresses());
-        config.bootstrap().initialCluster().forEach((member, urls) -> {
-            initialCluster.put(member, HttpUrl.sorted(urls));
-            if (!member.equals(name)) {
-                urls.forEach(url -> others.add(url));
-            }
-        });
+        this.others = config.bootstrap().peerUrlsWithout(name);
+        config.bootstrap().initialCluster().forEach((member, urls) -> initialCluster.put(member, HttpUrl.sorted(urls)));
         List<String> own = initialCluster.get(name);
         if (own == null) {
             throw new StartException("--initial-cluster does not contain this member, --name " + name);

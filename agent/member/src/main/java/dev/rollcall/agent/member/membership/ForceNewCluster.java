@@ -25,7 +25,7 @@ import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.TreeSet;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -83,11 +83,9 @@ final class ForceNewCluster {
             RecoveredLog recovered = files.recover(image.meta());
             requireMember(state.members(), recovered, self);
             requireNoQuorum(state.members(), self, new PeerTls(config.peerTls(), config.peerAddresses()));
-            Entry last = new Entry(
-                    recovered.lastIndex() + 1,
-                    recovered.hardState().term() + 1,
-                    EntryKind.CONFIG,
-                    new ConfigEntry(alone(self), new byte[0]).encode());
+            byte[] alone = new ConfigEntry(Membership.of(Set.of(self), Set.of()), new byte[0]).encode();
+            Entry last =
+                    new Entry(recovered.lastIndex() + 1, recovered.hardState().term() + 1, EntryKind.CONFIG, alone);
             StoreIdentity.renew(files);
             files.commitAll(last, self);
             file.start(flushed -> {}, failure::set);
@@ -107,10 +105,6 @@ final class ForceNewCluster {
         }
     }
 
-    private static Membership alone(long self) {
-        return new Membership(new TreeSet<>(List.of(self)), new TreeSet<>(), new TreeSet<>());
-    }
-
     private static void requireMember(MemberTable members, RecoveredLog recovered, long self) {
         boolean removed = members.wasRemoved(self)
                 || recovered.tail().stream()
@@ -120,7 +114,7 @@ final class ForceNewCluster {
                                 && !next.outgoing().contains(self)
                                 && !next.learners().contains(self));
         if (removed) {
-            throw new StartException(MemberRemoval.removedText("member " + Long.toHexString(self)));
+            throw new StartException(MemberRemoval.removedText(self));
         }
     }
 

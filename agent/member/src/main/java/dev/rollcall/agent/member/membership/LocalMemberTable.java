@@ -9,6 +9,7 @@ import dev.rollcall.storage.member.MemberTable;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -30,8 +31,14 @@ public record LocalMemberTable(MemberFiles files, MemberAddress address, Supplie
         return members().wasRemoved(member);
     }
 
-    public boolean isSelfRemoved() {
-        return wasRemoved(files.identity().memberId());
+    @Override
+    public Map<Long, UUID> boundDirectories() {
+        return files.log().boundDirectories();
+    }
+
+    @Override
+    public void bind(long member, UUID directory) {
+        files.log().bind(member, directory);
     }
 
     @Override

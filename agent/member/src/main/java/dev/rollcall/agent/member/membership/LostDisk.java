@@ -9,7 +9,6 @@ import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.sqlite.DataDirectory;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,28 +37,22 @@ public final class LostDisk {
             return List.of();
         }
         PeerTls tls = new PeerTls(config.peerTls(), config.peerAddresses());
-        for (Map.Entry<String, List<HttpUrl>> member :
-                config.bootstrap().initialCluster().entrySet()) {
-            if (member.getKey().equals(config.name())) {
-                continue;
-            }
-            for (HttpUrl url : member.getValue()) {
-                try {
-                    ClusterInfo cluster = ClusterInfoRequest.send(url, tls);
-                    if (!hasLostMember(config, cluster)) {
-                        return List.of();
-                    }
-                    List<String> endpoints = endpoints(config, cluster);
-                    if (!endpoints.isEmpty()) {
-                        log.warn(
-                                "{} has no data, but its cluster is running: joining as a new member, through {}",
-                                config.name(),
-                                endpoints);
-                        return endpoints;
-                    }
-                } catch (IOException e) {
-                    log.debug("no description of the cluster from {}: {}", url, e.getMessage());
+        for (HttpUrl url : config.bootstrap().peerUrlsWithout(config.name())) {
+            try {
+                ClusterInfo cluster = ClusterInfoRequest.send(url, tls);
+                if (!hasLostMember(config, cluster)) {
+                    return List.of();
                 }
+                List<String> endpoints = endpoints(config, cluster);
+                if (!endpoints.isEmpty()) {
+                    log.warn(
+                            "{} has no data, but its cluster is running: joining as a new member, through {}",
+                            config.name(),
+                            endpoints);
+                    return endpoints;
+                }
+            } catch (IOException e) {
+                log.debug("no description of the cluster from {}: {}", url, e.getMessage());
             }
         }
         return List.of();

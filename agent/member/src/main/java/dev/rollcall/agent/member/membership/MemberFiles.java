@@ -70,15 +70,17 @@ public record MemberFiles(
         @Nullable SqliteState file = null;
         try {
             log = directory.fresh() ? createLog(config, directory, joined) : SqliteLog.open(directory);
-            MemberIdentity identity = requireIdentity(directory, log);
+            MemberIdentity identity = log.identity();
+            if (identity == null) {
+                throw new StartException(directory.path() + " has a log without a member id");
+            }
             ForceNewCluster.applyFlag(config, directory, log, identity.memberId());
             file = SqliteState.open(directory, directory.stateFileName(), log::durableIndex);
             StateImage image = file.image();
             StateMeta inFile = image.meta();
             ReplicatedState state = ReplicatedState.recover(recovery.reading(image), file, stateLimits());
             if (log.isRemoved() || state.members().wasRemoved(identity.memberId())) {
-                throw new MemberRemovedException(
-                        MemberRemoval.removedText("member " + Long.toHexString(identity.memberId())));
+                throw new MemberRemovedException(MemberRemoval.removedText(identity.memberId()));
             }
             if (state.members().isEmpty()) {
                 // Needed on the first start, and after one that ended before the first flush.
@@ -86,8 +88,10 @@ public record MemberFiles(
             }
             RecoveredLog recovered = log.recover(inFile);
             ReplacedAddresses addresses = new ReplacedAddresses(new AddressFile(directory));
-            checkOwner(config, directory, identity, log, state, recovered, addresses);
-            return new MemberFiles(directory, log, new AtomicReference<>(file), identity, state, recovered, addresses);
+            MemberFiles files =
+                    new MemberFiles(directory, log, new AtomicReference<>(file), identity, state, recovered, addresses);
+            files.checkOwner(config);
+            return files;
         } catch (RuntimeException e) {
             if (file != null) {
                 file.close();
@@ -124,64 +128,47 @@ public record MemberFiles(
         if (config.bootstrap().existing()) {
             ClusterJoin.Result result = joined == null ? new ClusterJoin(config).await() : joined;
             ClusterInfo cluster = result.cluster();
-            return SqliteLog.initialize(
-                    directory,
-                    new MemberIdentity(cluster.clusterId(), result.self().id()),
-                    cluster.firstMembers(),
-                    cluster.directories());
+            MemberIdentity identity =
+                    new MemberIdentity(cluster.clusterId(), result.self().id());
+            return SqliteLog.initialize(directory, identity, cluster.firstMembers(), cluster.directories());
         }
         InitialCluster initial = InitialCluster.of(config);
         return SqliteLog.initialize(directory, initial.identity(), initial.members(), Map.of());
-    }
-
-    private static MemberIdentity requireIdentity(DataDirectory directory, SqliteLog log) {
-        MemberIdentity identity = log.identity();
-        if (identity == null) {
-            throw new StartException(directory.path() + " has a log without a member id");
-        }
-        return identity;
     }
 
     /**
      * Checks the flags against an existing directory. The directory takes precedence, unless the flags clearly describe
      * another member.
      */
-    private static void checkOwner(
-            MemberConfig config,
-            DataDirectory directory,
-            MemberIdentity stored,
-            SqliteLog log,
-            ReplicatedState state,
-            RecoveredLog recovered,
-            ReplacedAddresses addresses) {
+    private void checkOwner(MemberConfig config) {
         List<HttpUrl> given = config.bootstrap().initialCluster().get(config.name());
-        MemberRow self = state.members().get(stored.memberId());
+        MemberRow self = state.members().get(identity.memberId());
         if (given == null || self == null) {
             return;
         }
         List<String> urls = HttpUrl.sorted(given);
         // The member may have changed its URLs since its first start. Both the first and the current URLs are accepted.
         boolean first = log.initialMembers().stream()
-                .anyMatch(row -> row.id() == stored.memberId() && HttpUrl.same(row.peerUrls(), urls));
+                .anyMatch(row -> row.id() == identity.memberId() && HttpUrl.same(row.peerUrls(), urls));
         if (!first
                 && !HttpUrl.same(self.peerUrls(), urls)
-                && !isMovedBy(stored.memberId(), urls, recovered)
+                && !isMovedTo(urls)
                 && !addresses.haveLost(self.peerUrls())) {
-            throw new StartException(directory.path() + " belongs to member " + Long.toHexString(stored.memberId())
-                    + " of cluster " + Long.toHexString(stored.clusterId()) + " with peer URLs " + self.peerUrls()
+            throw new StartException(directory.path() + " belongs to member " + Long.toHexString(identity.memberId())
+                    + " of cluster " + Long.toHexString(identity.clusterId()) + " with peer URLs " + self.peerUrls()
                     + ", but --initial-cluster has " + config.name() + " at " + urls
                     + ": use another --data-dir, or leave --initial-cluster out");
         }
     }
 
     /** Whether a log entry that is not applied yet moves the member to these URLs. */
-    private static boolean isMovedBy(long member, List<String> urls, RecoveredLog recovered) {
+    private boolean isMovedTo(List<String> urls) {
         for (Entry entry : recovered.tail()) {
             Command command = entry.kind() == EntryKind.NORMAL ? Command.decode(entry.data()) : null;
             if (command != null && command.kind() == CommandKind.MEMBER_UPDATE) {
                 try {
                     MemberUpdateRequest update = MemberUpdateRequest.parseFrom(command.body());
-                    if (update.getID() == member && HttpUrl.same(update.getPeerURLsList(), urls)) {
+                    if (update.getID() == identity.memberId() && HttpUrl.same(update.getPeerURLsList(), urls)) {
                         return true;
                     }
                 } catch (InvalidProtocolBufferException e) {

@@ -9,7 +9,6 @@ import dev.rollcall.storage.api.MemberUpdateRequest;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.CommandResult;
 import dev.rollcall.storage.member.MemberRow;
-import dev.rollcall.storage.member.MemberTable;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -30,28 +29,16 @@ public final class MemberPublisher {
     private final String name;
     private final MemberAddress address;
     private final Peers peers;
-    private final long self;
-    private final MemberTable members;
     private final ReadIndex readIndex;
     private final Proposer proposer;
     private String lastError = "";
     private volatile boolean stopped;
 
-    public MemberPublisher(
-            Vertx vertx,
-            String name,
-            MemberAddress address,
-            Peers peers,
-            long self,
-            MemberTable members,
-            ReadIndex readIndex,
-            Proposer proposer) {
+    public MemberPublisher(Vertx vertx, MemberAddress address, Peers peers, ReadIndex readIndex, Proposer proposer) {
         this.vertx = vertx;
-        this.name = name;
+        this.name = address.config().name();
         this.address = address;
         this.peers = peers;
-        this.self = self;
-        this.members = members;
         this.readIndex = readIndex;
         this.proposer = proposer;
     }
@@ -105,20 +92,17 @@ public final class MemberPublisher {
     }
 
     private boolean havePeerUrlsChanged() {
-        MemberRow row = members.get(self);
+        MemberRow row = address.members().get(address.self());
         return row != null && !HttpUrl.same(row.peerUrls(), toStrings(address.peerUrls()));
     }
 
-    private Future<Void> updatePeerUrls() {
+    private Future<CommandResult> updatePeerUrls() {
         MemberUpdateRequest request = MemberUpdateRequest.newBuilder()
-                .setID(self)
+                .setID(address.self())
                 .addAllPeerURLs(HttpUrl.sorted(address.peerUrls()))
                 .build();
         return proposer.propose(CommandKind.MEMBER_UPDATE, request.toByteArray(), 0)
-                .map(outcome -> {
-                    logUpdate(request.getPeerURLsList(), outcome);
-                    return null;
-                });
+                .onSuccess(outcome -> logUpdate(request.getPeerURLsList(), outcome));
     }
 
     private void logUpdate(List<String> urls, CommandResult outcome) {
@@ -133,13 +117,13 @@ public final class MemberPublisher {
     }
 
     private boolean isPublished() {
-        MemberRow row = members.get(self);
+        MemberRow row = address.members().get(address.self());
         return row != null && row.name().equals(name) && row.clientUrls().equals(toStrings(address.clientUrls()));
     }
 
     private Future<CommandResult> publish() {
         Member member = Member.newBuilder()
-                .setID(self)
+                .setID(address.self())
                 .setName(name)
                 .addAllClientURLs(toStrings(address.clientUrls()))
                 .build();

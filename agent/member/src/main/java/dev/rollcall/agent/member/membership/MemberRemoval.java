@@ -3,6 +3,7 @@ package dev.rollcall.agent.member.membership;
 import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.storage.sqlite.SqliteLog;
 import io.vertx.core.Vertx;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -17,22 +18,21 @@ public final class MemberRemoval {
     private static final long EXIT_DELAY_MS = 1_000;
 
     private final Vertx vertx;
-    private final String name;
+    private final long self;
     private final SqliteLog log;
     private final MemberEvents events;
     private final AtomicBoolean stopping = new AtomicBoolean();
 
-    /** @param name name of this member in messages */
-    public MemberRemoval(Vertx vertx, String name, SqliteLog log, MemberEvents events) {
+    public MemberRemoval(Vertx vertx, long self, SqliteLog log, MemberEvents events) {
         this.vertx = vertx;
-        this.name = name;
+        this.self = self;
         this.log = log;
         this.events = events;
     }
 
     /** Error message for the data directory of a removed member. */
-    static String removedText(String name) {
-        return name
+    static String removedText(long member) {
+        return "member " + Long.toHexString(member)
                 + " was removed from its cluster and cannot start again: to rejoin, add it with member add and start it"
                 + " with an empty data directory and --initial-cluster-state existing";
     }
@@ -47,11 +47,8 @@ public final class MemberRemoval {
             events.excluded();
             vertx.setTimer(
                     EXIT_DELAY_MS,
-                    id -> vertx.executeBlocking(() -> {
-                                log.markRemoved();
-                                return true;
-                            })
-                            .onComplete(done -> events.mustLeave(removedText(name) + " (" + how + ")")));
+                    id -> vertx.executeBlocking(Executors.callable(log::markRemoved))
+                            .onComplete(done -> events.mustLeave(removedText(self) + " (" + how + ")")));
         }
     }
 

@@ -34,17 +34,9 @@ final class AppliedCommands {
     }
 
     private Histogram histogram(CommandKind kind, boolean success) {
+        String[] labels = {"version", "v3", "op", op(kind), "success", Boolean.toString(success)};
         return metrics.histogram(
-                "etcd_server_apply_duration_seconds",
-                "Time to apply one command.",
-                0.0001,
-                20,
-                "version",
-                "v3",
-                "op",
-                op(kind),
-                "success",
-                Boolean.toString(success));
+                "etcd_server_apply_duration_seconds", "Time to apply one command.", 0.0001, 20, labels);
     }
 
     /** Returns etcd's name of the operation. */

@@ -61,12 +61,8 @@ public record EtcdMetrics(Metrics metrics) {
                 "etcd_server_is_leader",
                 "1 if this member leads, else 0.",
                 () -> info.soft().role() == Role.LEADER ? 1 : 0);
-        metrics.gauge(
-                "etcd_server_id",
-                "Member id in the label, in hexadecimal.",
-                () -> 1,
-                "server_id",
-                Long.toHexString(info.memberId()));
+        String id = Long.toHexString(info.memberId());
+        metrics.gauge("etcd_server_id", "Member id in the label, in hexadecimal.", () -> 1, "server_id", id);
         metrics.gauge("etcd_server_proposals_committed_total", "Index of the last committed entry.", info::commitIndex);
         metrics.gauge("etcd_server_proposals_applied_total", "Index of the last applied entry.", info::appliedIndex);
         metrics.gauge(
@@ -82,20 +78,18 @@ public record EtcdMetrics(Metrics metrics) {
 
     /** Registers the versions of the etcd API and of Rollcall. */
     public void versions() {
-        metrics.gauge(
+        String cluster = Version.ETCD_CLUSTER.substring(0, Version.ETCD_CLUSTER.lastIndexOf('.'));
+        version(
                 "etcd_server_version",
-                "The etcd release whose API this member implements, in the label.",
-                () -> 1,
                 "server_version",
+                "The etcd release whose API this member implements",
                 Version.ETCD_SERVER);
-        metrics.gauge(
-                "etcd_cluster_version",
-                "The etcd cluster version, in the label.",
-                () -> 1,
-                "cluster_version",
-                Version.ETCD_CLUSTER.substring(0, Version.ETCD_CLUSTER.lastIndexOf('.')));
-        metrics.gauge(
-                "rollcall_version", "The version of Rollcall, in the label.", () -> 1, "version", Version.ROLLCALL);
+        version("etcd_cluster_version", "cluster_version", "The etcd cluster version", cluster);
+        version("rollcall_version", "version", "The version of Rollcall", Version.ROLLCALL);
+    }
+
+    private void version(String name, String label, String help, String version) {
+        metrics.gauge(name, help + ", in the label.", () -> 1, label, version);
     }
 
     /** Registers the metrics of keys and leases. */
@@ -185,19 +179,15 @@ public record EtcdMetrics(Metrics metrics) {
      * removed members.
      */
     private void members(long self, MemberTable members) {
+        Supplier<Map<String, Double>> values = () -> {
+            Map<String, Double> known = new TreeMap<>();
+            members.removed().forEach(id -> known.put(Long.toHexString(id), 0.0));
+            members.rows().forEach(row -> known.put(Long.toHexString(row.id()), 1.0));
+            return known;
+        };
+        String help = "1 for each member, 0 for removed members.";
         metrics.dynamicSeries(
-                "etcd_network_known_peers",
-                "1 for each member, 0 for removed members.",
-                "gauge",
-                "Remote",
-                () -> {
-                    Map<String, Double> known = new TreeMap<>();
-                    members.removed().forEach(id -> known.put(Long.toHexString(id), 0.0));
-                    members.rows().forEach(row -> known.put(Long.toHexString(row.id()), 1.0));
-                    return known;
-                },
-                "Local",
-                Long.toHexString(self));
+                "etcd_network_known_peers", help, "gauge", "Remote", values, "Local", Long.toHexString(self));
     }
 
     /** Registers the metrics of peer connections. */

@@ -49,13 +49,8 @@ public final class RequestDurations implements RequestTimes {
     }
 
     private Histogram ranges(boolean success) {
-        return metrics.histogram(
-                "etcd_server_range_duration_seconds",
-                "Duration of range reads.",
-                0.0001,
-                20,
-                "success",
-                Boolean.toString(success));
+        String[] labels = {"success", Boolean.toString(success)};
+        return metrics.histogram("etcd_server_range_duration_seconds", "Duration of range reads.", 0.0001, 20, labels);
     }
 
     private void record(String type, boolean success, long nanos) {
@@ -65,14 +60,8 @@ public final class RequestDurations implements RequestTimes {
     }
 
     private Histogram histogram(String type, boolean success) {
+        String[] labels = {"type", type, "success", Boolean.toString(success)};
         return metrics.histogram(
-                "etcd_server_request_duration_seconds",
-                "Time from a request to its response.",
-                0.001,
-                14,
-                "type",
-                type,
-                "success",
-                Boolean.toString(success));
+                "etcd_server_request_duration_seconds", "Time from a request to its response.", 0.001, 14, labels);
     }
 }

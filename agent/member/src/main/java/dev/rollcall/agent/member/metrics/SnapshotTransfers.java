@@ -19,15 +19,12 @@ final class SnapshotTransfers {
      */
     SnapshotTransfers(Metrics metrics, String direction, String label) {
         String name = "etcd_network_snapshot_" + direction;
-        inFlight = metrics.gauges(name + "_inflights_total", "Snapshots in transfer (" + direction + ").", label);
-        successes = metrics.counters(name + "_success", "Snapshots transferred (" + direction + ").", label);
-        failures = metrics.counters(name + "_failures", "Failed snapshot transfers (" + direction + ").", label);
+        String suffix = " (" + direction + ").";
+        inFlight = metrics.gauges(name + "_inflights_total", "Snapshots in transfer" + suffix, label);
+        successes = metrics.counters(name + "_success", "Snapshots transferred" + suffix, label);
+        failures = metrics.counters(name + "_failures", "Failed snapshot transfers" + suffix, label);
         durations = metrics.histograms(
-                name + "_total_duration_seconds",
-                "Duration of a snapshot transfer (" + direction + ").",
-                0.1,
-                10,
-                label);
+                name + "_total_duration_seconds", "Duration of a snapshot transfer" + suffix, 0.1, 10, label);
     }
 
     /** Records the start of a transfer. */

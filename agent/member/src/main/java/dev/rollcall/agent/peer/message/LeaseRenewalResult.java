@@ -10,6 +10,11 @@ import io.vertx.core.buffer.Buffer;
  * @param seconds one value for each request, in order
  */
 public record LeaseRenewalResult(long batchId, boolean led, long[] seconds) {
+    /** The result from a member that is not the leader. */
+    public static LeaseRenewalResult notLeader(LeaseRenewalBatch batch) {
+        return new LeaseRenewalResult(batch.batchId(), false, new long[0]);
+    }
+
     public byte[] encode() {
         Buffer out = Buffer.buffer(9 + 8 * seconds.length).appendLong(batchId).appendByte((byte) (led ? 1 : 0));
         for (long s : seconds) {

@@ -37,7 +37,7 @@ class IntervalTreeTest {
                 Item removed = model.remove(random.nextInt(model.size()));
                 assertTrue(tree.remove(removed.range, removed.element), "seed " + seed + " step " + step);
             }
-            assertEquals(model.size(), tree.size());
+            assertEquals(model.size(), tree.all().size());
             if (step % 7 == 0) {
                 compare(tree, model, key(random), "seed " + seed + " step " + step);
             }
@@ -97,11 +97,11 @@ class IntervalTreeTest {
         IntervalTree<String> tree = new IntervalTree<>();
         assertTrue(tree.add(prefix(1), "a"));
         assertEquals(false, tree.add(prefix(1), "a"));
-        assertEquals(1, tree.size());
+        assertEquals(1, tree.all().size());
         assertEquals(false, tree.remove(prefix(2), "a"));
         assertTrue(tree.remove(prefix(1), "a"));
         assertEquals(false, tree.remove(prefix(1), "a"));
-        assertEquals(0, tree.size());
+        assertEquals(0, tree.all().size());
     }
 
     private static KeyInterval prefix(int i) {

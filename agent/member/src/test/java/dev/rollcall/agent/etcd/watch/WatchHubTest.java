@@ -447,8 +447,7 @@ class WatchHubTest {
                     tasks.incrementAndGet();
                     return null;
                 });
-        WatchHub hub =
-                new WatchHub(vertx, counting, local.member.kv(), new ReadWorkers(vertx, "reads", 1, 1, 1_000, 1), 10);
+        WatchHub hub = new WatchHub(counting, local.member.kv(), new ReadWorkers(vertx, "reads", 1, 1, 1_000, 1), 10);
         hub.wake();
         assertEquals(0, tasks.get(), "no watchers");
         hub.activate();
