@@ -9,6 +9,7 @@ import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.net.text.TargetText;
 import dev.rollcall.registry.model.JsonReader;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -18,6 +19,7 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -118,6 +120,12 @@ final class AgentHttp implements AgentApi {
 
     JsonReader send(String method, String path, String body, @Nullable String field, Duration timeout) {
         return request(method, path, body, field, timeout).json();
+    }
+
+    /** Removes the fields of a request that are not set. */
+    static JsonObject withoutNulls(JsonObject request) {
+        request.getMap().values().removeIf(Objects::isNull);
+        return request;
     }
 
     /** Opens an event stream of one agent. Reads fail when its heartbeats stop. */

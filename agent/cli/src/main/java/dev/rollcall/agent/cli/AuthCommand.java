@@ -46,8 +46,8 @@ final class AuthCommand {
         private final JsonObject passwordFiles = new JsonObject();
 
         @Override
-        public final boolean change(EtcdError harmless, EtcdMethod method, Message request) {
-            return send(harmless, method, request, Empty.parser()) != null;
+        public final void change(EtcdError harmless, EtcdMethod method, Message request) {
+            send(harmless, method, request, Empty.parser());
         }
 
         /** Sends a request, and returns null for this error. */
@@ -79,8 +79,7 @@ final class AuthCommand {
 
         final List<Permission> permissionsOf(String role) {
             var get = AuthRoleGetRequest.newBuilder().setRole(role);
-            AuthRoleGetResponse found =
-                    send(EtcdError.ROLE_NOT_FOUND, EtcdMethod.ROLE_GET, get.build(), AuthRoleGetResponse.parser());
+            var found = send(EtcdError.ROLE_NOT_FOUND, EtcdMethod.ROLE_GET, get.build(), AuthRoleGetResponse.parser());
             return found == null ? List.of() : found.getPermList();
         }
 
@@ -105,18 +104,20 @@ final class AuthCommand {
         }
 
         final void requireUser(String user) {
-            if (user.equals(ROOT) || user.equals(TokenFormats.VOTER_USER)) {
-                throw usage("the user " + user + " is reserved: name another with --for");
-            }
+            boolean reserved = user.equals(ROOT) || user.equals(TokenFormats.VOTER_USER);
+            refuseIf(reserved, "the user " + user + " is reserved: name another with --for");
             if (!user.matches("[A-Za-z0-9@_][A-Za-z0-9@._-]*")) {
-                throw usage(
-                        "'" + user
-                                + "' cannot be the user of a service: give --for a name of letters, digits, '@', '.', '_' and '-'");
+                throw usage("'" + user + "' cannot be the user of a service:"
+                        + " give --for a name of letters, digits, '@', '.', '_' and '-'");
             }
         }
 
         final void report(JsonObject result) {
             printResult(result.put("passwordFiles", passwordFiles), String.join("\n", lines));
+        }
+
+        static Permission writable(String prefix) {
+            return prefix(Permission.Type.READWRITE, prefix);
         }
 
         static Permission prefix(Permission.Type type, String prefix) {
@@ -145,11 +146,7 @@ final class AuthCommand {
             String voter = TokenFormats.VOTER_USER;
             addRole(ROOT, List.of());
             user(ROOT, ROOT);
-            addRole(
-                    voter,
-                    List.of(
-                            prefix(Permission.Type.READWRITE, "rollcall/"),
-                            prefix(Permission.Type.READWRITE, "rollcall-voters/")));
+            addRole(voter, List.of(writable("rollcall/"), writable("rollcall-voters/")));
             user(voter, voter);
             change(EtcdError.ROLE_EXISTS, EtcdMethod.AUTH_ENABLE, AuthEnableRequest.getDefaultInstance());
             lines.add("authentication is enabled; next: rollcall auth grant-service SERVICE");
@@ -196,7 +193,7 @@ final class AuthCommand {
             String keys = keysOf(service);
             List<Permission> permissions = new ArrayList<>(List.of(prefix(Permission.Type.READ, "rollcall/")));
             for (String kind : List.of("instances", "endpoints", "critical", "external")) {
-                permissions.add(prefix(Permission.Type.READWRITE, "rollcall/" + kind + "/" + keys));
+                permissions.add(writable("rollcall/" + kind + "/" + keys));
             }
             if (!isPrefix) {
                 // It confirms a mass loss.
@@ -215,7 +212,7 @@ final class AuthCommand {
         /** Several users can share the role of a service, so each has a second one for the records of its agents. */
         private void grantAgentRecords(String user) {
             String keys = "rollcall/agents/" + URLEncoder.encode(user, StandardCharsets.UTF_8) + "/";
-            addRole("agents-" + user, List.of(prefix(Permission.Type.READWRITE, keys)));
+            addRole("agents-" + user, List.of(writable(keys)));
             grant(user, "agents-" + user);
         }
 
@@ -258,11 +255,11 @@ final class AuthCommand {
             requireUser(user);
             refuseIf(!Labels.of(cluster).equals(cluster), "--cluster takes a DNS label: use a-z, 0-9 and '-'");
             List<Permission> permissions = new ArrayList<>(List.of(prefix(Permission.Type.READ, "rollcall/")));
-            permissions.add(prefix(Permission.Type.READWRITE, "rollcall/imports/" + cluster + "/"));
+            permissions.add(writable("rollcall/imports/" + cluster + "/"));
             for (String service : services) {
                 String keys = service.equals("*") ? "" : keysOf(service);
-                permissions.add(prefix(Permission.Type.READWRITE, "rollcall/instances/" + keys));
-                permissions.add(prefix(Permission.Type.READWRITE, "rollcall/endpoints/" + keys));
+                permissions.add(writable("rollcall/instances/" + keys));
+                permissions.add(writable("rollcall/endpoints/" + keys));
             }
             String role = "sync-" + cluster;
             addRole(role, permissions);

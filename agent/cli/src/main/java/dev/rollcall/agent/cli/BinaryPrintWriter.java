@@ -31,9 +31,8 @@ public final class BinaryPrintWriter extends PrintWriter {
     public static boolean isTerminal(int descriptor) {
         try {
             // System.console() also depends on standard input, and in some JDKs on neither.
-            return Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor))
-                    .toString()
-                    .matches("/dev/(pts/|tty|console).*");
+            Path device = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor));
+            return device.toString().matches("/dev/(pts/|tty|console).*");
         } catch (IOException notLinux) {
             return false;
         }
@@ -46,27 +45,24 @@ public final class BinaryPrintWriter extends PrintWriter {
     /** Prints a text with escapes for its control characters, except for line breaks and tabs. JSON keeps its meaning. */
     @Override
     public void println(String text) {
-        super.println(BETWEEN_BREAKS
-                .matcher(text)
-                .replaceAll(part -> Matcher.quoteReplacement(PlainText.escape(part.group()))));
+        Matcher parts = BETWEEN_BREAKS.matcher(text);
+        super.println(parts.replaceAll(part -> Matcher.quoteReplacement(PlainText.escape(part.group()))));
     }
 
     /** Prints the bytes and a line break. They are unchanged unless the output is known to be a terminal. */
     void println(ByteString bytes) {
         if (terminal) {
             println(bytes.toStringUtf8());
-            return;
-        }
-        if (bytes.isValidUtf8()) {
+        } else if (bytes.isValidUtf8()) {
             super.println(bytes.toStringUtf8());
-            return;
+        } else {
+            flush();
+            try {
+                bytes.writeTo(stream);
+            } catch (IOException e) {
+                setError();
+            }
+            println();
         }
-        flush();
-        try {
-            bytes.writeTo(stream);
-        } catch (IOException e) {
-            setError();
-        }
-        println();
     }
 }

@@ -94,19 +94,15 @@ final class BlockingEtcdClient implements AutoCloseable {
     <T extends Message> @Nullable T callUnless(
             EtcdError expected, EtcdMethod method, Message request, Parser<T> parser) {
         return await(start(upstream, method, request, parser)
-                .recover(
-                        failure -> expected.matches(failure) ? Future.succeededFuture() : explain(failure, endpoints)));
+                .recover(cause -> expected.matches(cause) ? Future.succeededFuture() : explain(cause, endpoints)));
     }
 
     /** Returns a token; null if authentication is disabled. */
     @Nullable
     String logIn(CredentialOptions.Login login) {
-        AuthenticateRequest request = AuthenticateRequest.newBuilder()
-                .setName(login.user())
-                .setPassword(login.password())
-                .build();
-        AuthenticateResponse response =
-                callUnless(EtcdError.AUTH_NOT_ENABLED, EtcdMethod.AUTHENTICATE, request, AuthenticateResponse.parser());
+        var request = AuthenticateRequest.newBuilder().setName(login.user()).setPassword(login.password());
+        AuthenticateResponse response = callUnless(
+                EtcdError.AUTH_NOT_ENABLED, EtcdMethod.AUTHENTICATE, request.build(), AuthenticateResponse.parser());
         return response == null ? null : response.getToken();
     }
 

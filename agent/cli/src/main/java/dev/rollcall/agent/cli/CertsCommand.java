@@ -36,6 +36,7 @@ final class CertsCommand {
             })
     static final class Init extends BaseCommand implements Runnable {
         private static final Duration CA_VALIDITY = Duration.ofDays(3_650);
+        private static final String HOST = "[A-Za-z0-9*._-]+|([0-9a-fA-F]*:){2,}[0-9a-fA-F.]*";
         private static final List<String> LOCAL = List.of("localhost", "127.0.0.1", "::1");
 
         @Option(
@@ -78,13 +79,8 @@ final class CertsCommand {
 
         @Override
         public void run() {
-            for (String host :
-                    Stream.concat(hosts.stream(), agentHosts.stream()).toList()) {
-                check(
-                        host,
-                        "[A-Za-z0-9*._-]+|([0-9a-fA-F]*:){2,}[0-9a-fA-F.]*",
-                        "a host name or IP address without a port");
-            }
+            Stream.concat(hosts.stream(), agentHosts.stream())
+                    .forEach(host -> check(host, HOST, "a host name or IP address without a port"));
             for (String user : users) {
                 check(user, "[A-Za-z0-9@._-]+", "a user name of letters, digits, '@', '.', '_' and '-'");
             }
@@ -92,9 +88,8 @@ final class CertsCommand {
             List<String> names = withLocal(hosts);
             Validity validity = Validity.of(Duration.ofDays(days));
             try {
-                CertificateDirectory certificates =
-                        CertificateDirectory.open(directory, "ca", Validity.of(CA_VALIDITY));
-                CertificateDirectory peers = CertificateDirectory.open(directory, "peer-ca", Validity.of(CA_VALIDITY));
+                var certificates = CertificateDirectory.open(directory, "ca", Validity.of(CA_VALIDITY));
+                var peers = CertificateDirectory.open(directory, "peer-ca", Validity.of(CA_VALIDITY));
                 print(certificates.caFile(), "certificate authority of the client port, for all agents and clients");
                 print(peers.caFile(), "certificate authority of the peer port, for members only");
                 // Members are also clients of each other's client port.

@@ -3,6 +3,7 @@ package dev.rollcall.agent.cli;
 import dev.rollcall.agent.base.CommandHelp;
 import dev.rollcall.agent.base.CommandJars;
 import dev.rollcall.agent.base.CommandRunner;
+import dev.rollcall.agent.base.GoDuration;
 import dev.rollcall.agent.cli.help.CommandTree;
 import dev.rollcall.agent.cli.help.CompletionCommand;
 import dev.rollcall.agent.cli.help.Overview;
@@ -15,6 +16,7 @@ import dev.rollcall.registry.model.InvalidServiceException;
 import java.io.File;
 import java.io.PrintStream;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -104,9 +106,6 @@ public final class Commands implements CommandRunner {
             "archive",
             "it is a command of the launcher script");
 
-    /** Commands that describe the others. */
-    private static final Set<String> DESCRIBING = Set.of("completion", "man");
-
     private final Map<String, String> variables;
 
     /** Used by {@link java.util.ServiceLoader}: this is how the program finds its commands. */
@@ -146,18 +145,18 @@ public final class Commands implements CommandRunner {
         String first = args.get(0);
         addCommands(commands, first, others);
         if (first.equals("help")) {
-            lines.print(
-                    args.contains("--all")
-                            ? Overview.all(commands.getCommandSpec())
-                            : Overview.text(commands.getCommandSpec()));
+            CommandSpec root = commands.getCommandSpec();
+            lines.print(args.contains("--all") ? Overview.all(root) : Overview.text(root));
             return written(0, lines, errors);
         }
         if (!commands.getSubcommands().containsKey(first)) {
-            errors.println("rollcall: " + PlainText.escape(unknown(commands, first)));
-            return OPTIONAL.containsKey(first) ? 1 : USAGE;
+            return OPTIONAL.containsKey(first)
+                    ? fail(errors, 1, first + " is not installed: " + OPTIONAL.get(first))
+                    : fail(errors, USAGE, "unknown command '" + first + "'" + advice(commands, first));
         }
         int exit = commands.setOut(lines)
                 .setErr(errors)
+                .registerConverter(Duration.class, Commands::duration)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setAbbreviatedOptionsAllowed(false)
                 .setExpandAtFiles(false)
@@ -178,37 +177,43 @@ public final class Commands implements CommandRunner {
                     if (first.equals("snapshot")) {
                         CommandTree.addOthers(commands, others.get());
                     }
-                    errors.println("rollcall: " + PlainText.escape(explain(wrong)));
-                    return USAGE;
+                    return fail(errors, USAGE, explain(wrong));
                 })
-                .setExecutionExceptionHandler((failure, command, result) -> {
-                    errors.println("rollcall: " + PlainText.escape(describe(failure)));
-                    return 1;
-                })
+                .setExecutionExceptionHandler((failure, command, result) -> fail(errors, 1, describe(failure)))
                 .execute(args.toArray(String[]::new));
         return written(exit, lines, errors);
     }
 
     /** Adds only the named command if that is enough, because the model of all takes longer than most commands run. */
     private static void addCommands(CommandLine root, String name, Supplier<List<CommandHelp>> others) {
+        // These commands describe the others.
+        boolean describing = name.equals("completion") || name.equals("man");
         // Only the constructor of CommandLine applies the model transformer of a class.
-        ALL.stream()
-                .filter(type -> !DESCRIBING.contains(name)
-                        && type.getAnnotation(Command.class).name().equals(name))
-                .findFirst()
-                .map(CommandLine::new)
-                .ifPresent(root::addSubcommand);
+        for (Class<?> type : ALL) {
+            if (!describing && type.getAnnotation(Command.class).name().equals(name)) {
+                root.addSubcommand(new CommandLine(type));
+                break;
+            }
+        }
         if (root.getSubcommands().isEmpty()) {
             ALL.stream().map(CommandLine::new).forEach(root::addSubcommand);
-            if ((name.equals("kubernetes") || DESCRIBING.contains(name)) && CommandJars.isInstalled("kubernetes")) {
-                CommandJars.load("kubernetes", !DESCRIBING.contains(name));
+            if ((name.equals("kubernetes") || describing) && CommandJars.isInstalled("kubernetes")) {
+                CommandJars.load("kubernetes", !describing);
             }
             ServiceLoader.load(ExternalCommand.class).forEach(root::addSubcommand);
         }
         addHelpOption(root);
-        if (!root.getSubcommands().containsKey(name) || DESCRIBING.contains(name)) {
+        if (!root.getSubcommands().containsKey(name) || describing) {
             CommandTree.addOthers(root, others.get());
         }
+    }
+
+    private static Duration duration(String text) {
+        Duration time = GoDuration.parse(text);
+        if (time == null) {
+            throw new CommandLine.TypeConversionException("'" + text + "' is not a time such as 500ms, 10s or 2m");
+        }
+        return time;
     }
 
     /** No name of a service begins with {@code @}, so such an argument can only be a file. */
@@ -231,10 +236,11 @@ public final class Commands implements CommandRunner {
     }
 
     private static int written(int exit, PrintWriter lines, PrintWriter errors) {
-        if (lines.checkError() && exit == 0) {
-            errors.println("rollcall: " + CommandException.NO_OUTPUT);
-            return 1;
-        }
+        return lines.checkError() && exit == 0 ? fail(errors, 1, CommandException.NO_OUTPUT) : exit;
+    }
+
+    private static int fail(PrintWriter errors, int exit, String problem) {
+        errors.println("rollcall: " + PlainText.escape(problem));
         return exit;
     }
 
@@ -244,13 +250,6 @@ public final class Commands implements CommandRunner {
         }
         boolean expected = failure instanceof CommandException || failure instanceof CopyException;
         return expected ? String.valueOf(failure.getMessage()) : failure.toString();
-    }
-
-    private static String unknown(CommandLine commands, String name) {
-        if (OPTIONAL.containsKey(name)) {
-            return name + " is not installed: " + OPTIONAL.get(name);
-        }
-        return "unknown command '" + name + "'" + advice(commands, name);
     }
 
     private static String explain(CommandLine.ParameterException wrong) {

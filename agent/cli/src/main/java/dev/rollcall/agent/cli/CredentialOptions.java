@@ -24,7 +24,8 @@ final class CredentialOptions {
             names = "--password-file",
             paramLabel = "FILE",
             description = "file whose first line is the password of --user")
-    private @Nullable Path passwordFile;
+    @Nullable
+    Path passwordFile;
 
     @Option(
             names = "--token",
@@ -53,11 +54,6 @@ final class CredentialOptions {
         return token.strip();
     }
 
-    @Nullable
-    Path passwordFile() {
-        return passwordFile;
-    }
-
     /** Returns null without {@code --user}. */
     @Nullable
     Login login() {
@@ -71,14 +67,11 @@ final class CredentialOptions {
         if (parts.length == 2 && passwordFile != null) {
             throw new IllegalArgumentException("--user has a password, and --password-file too: use one of them");
         }
-        return new Login(
-                parts[0],
-                parts.length == 2
-                        ? parts[1]
-                        : passwordFile != null
-                                ? PasswordFile.read(passwordFile)
-                                : password != null ? password : ask(parts[0]),
-                passwordFile == null ? "the given password" : passwordFile.toString());
+        if (passwordFile != null) {
+            return new Login(parts[0], PasswordFile.read(passwordFile), passwordFile.toString());
+        }
+        String given = parts.length == 2 ? parts[1] : password;
+        return new Login(parts[0], given != null ? given : ask(parts[0]), "the given password");
     }
 
     private static String ask(String name) {

@@ -68,11 +68,9 @@ final class DoctorCommand extends RemoteCommand implements Callable<Integer> {
         } else {
             print(checks, decisive, out());
         }
-        return checks.stream()
-                        .filter(decisive)
-                        .allMatch(check -> check.findings().isEmpty())
-                ? 0
-                : 1;
+        boolean healthy =
+                checks.stream().filter(decisive).map(CheckOutcome::findings).allMatch(List::isEmpty);
+        return healthy ? 0 : 1;
     }
 
     private List<CheckOutcome> examine() throws InterruptedException {

@@ -4,7 +4,6 @@ import dev.rollcall.agent.base.Booleans;
 import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.model.JsonReader;
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -119,14 +118,11 @@ final class DrainCommand extends RemoteCommand implements Runnable {
                 boolean last = drained.size() == own.size() - 1;
                 drained.add(override(http, name, request, wait && last));
             } catch (CommandException e) {
-                throw drained.isEmpty()
-                        ? e
-                        : new CommandException(
-                                name + ": " + e.line() + "; already changed: " + own.subList(0, drained.size()));
+                List<InstanceName> done = own.subList(0, drained.size());
+                throw done.isEmpty() ? e : new CommandException(name + ": " + e.line() + "; already changed: " + done);
             }
         }
-        JsonArray records =
-                new JsonArray(drained.stream().map(JsonReader::source).toList());
+        List<JsonObject> records = drained.stream().map(JsonReader::source).toList();
         printResult(JsonObject.of("services", records), InstanceTable.of(drained, true));
         warnOfRemainingDrains(drained);
     }
@@ -143,16 +139,10 @@ final class DrainCommand extends RemoteCommand implements Runnable {
     }
 
     private void drainOwn(boolean endsWithAgent) {
-        JsonObject request = new JsonObject();
-        if (service != null) {
-            request.put("service", Labels.of(service));
-        }
-        if (undo) {
-            request.put("undo", true);
-        }
-        if (endsWithAgent) {
-            request.put("untilRestart", true);
-        }
+        JsonObject request = AgentHttp.withoutNulls(new JsonObject()
+                .put("service", service == null ? null : Labels.of(service))
+                .put("undo", undo ? true : null)
+                .put("untilRestart", endsWithAgent ? true : null));
         String path = "/v1/agent/drain" + (wait ? "?wait=true" : "");
         JsonReader result;
         try {

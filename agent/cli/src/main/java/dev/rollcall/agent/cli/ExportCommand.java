@@ -90,22 +90,18 @@ final class ExportCommand {
             CredentialOptions.Login login = targetLogin();
             try (BlockingEtcdClient source = etcdClient();
                     BlockingEtcdClient target = new BlockingEtcdClient(targets, targetTls.credentials(), null)) {
-                EtcdStore.Client from = new Calls(
-                        source,
-                        () -> {
-                            forgetToken();
-                            return token();
-                        },
-                        "");
-                EtcdStore.Client into = new Calls(target, () -> login == null ? null : logIn(target, login), "to-");
-                into.logIn();
-                report(new EtcdExport(
-                                new EtcdStore("the source at " + endpoints().get(0), from),
-                                new EtcdStore("etcd at " + targets.get(0), into),
-                                wholeTtl,
-                                new Messages(err()))
-                        .run(this::password));
+                Calls fromCalls = new Calls(source, this::newToken, false);
+                Calls intoCalls = new Calls(target, () -> login == null ? null : logIn(target, login), true);
+                intoCalls.logIn();
+                EtcdStore from = new EtcdStore("the source at " + endpoints().get(0), fromCalls);
+                EtcdStore into = new EtcdStore("etcd at " + targets.get(0), intoCalls);
+                report(new EtcdExport(from, into, wholeTtl, new Messages(err())).run(this::password));
             }
+        }
+
+        private @Nullable String newToken() {
+            forgetToken();
+            return token();
         }
 
         private CredentialOptions.@Nullable Login targetLogin() {
@@ -151,14 +147,9 @@ final class ExportCommand {
                     .put("passwordFiles", new JsonObject(new TreeMap<String, Object>(files)))
                     .put("sourceChanged", result.laterWrite() != null)
                     .put("notes", new JsonArray(notes));
-            printResult(
-                    json,
-                    "copied revision " + result.revision() + " and verified its keys: keys " + result.keys()
-                            + ", leases "
-                            + result.leases() + ", roles " + result.roles() + ", users " + result.users()
-                            + notes.stream()
-                                    .map(note -> "\n" + PlainText.escape(note))
-                                    .collect(Collectors.joining()));
+            String summary = "copied revision %s and verified its keys: keys %s, leases %s, roles %s, users %s\n"
+                    .formatted(result.revision(), result.keys(), result.leases(), result.roles(), result.users());
+            printResult(json, summary + notes.stream().map(PlainText::escape).collect(Collectors.joining("\n")));
             if (result.laterWrite() != null) {
                 out().flush();
                 throw new CommandException("the source was written during the copy, so etcd lacks the changes of "
@@ -185,9 +176,8 @@ final class ExportCommand {
                 notes.add("keys that are not in etcd because their lease has ended: " + result.expiredKeys());
             }
             for (String name : result.created()) {
-                notes.add("user " + name
-                        + (generated.contains(name) ? " has a new password, in " : " has the password in ")
-                        + files.get(name));
+                String state = generated.contains(name) ? " has a new password, in " : " has the password in ";
+                notes.add("user " + name + state + files.get(name));
             }
             if (!result.created().isEmpty()) {
                 notes.add(
@@ -213,23 +203,20 @@ final class ExportCommand {
      * The calls to one side.
      *
      * @param tokens logs in; returns null without a user
-     * @param prefix of the options of this side
+     * @param target whether errors name the options that begin with {@code --to}
      */
-    private record Calls(BlockingEtcdClient client, Supplier<@Nullable String> tokens, String prefix)
+    private record Calls(BlockingEtcdClient client, Supplier<@Nullable String> tokens, boolean target)
             implements EtcdStore.Client {
         @Override
         public <T extends Message> T call(EtcdMethod method, Message request, Parser<T> parser) {
             try {
                 return client.callOrThrow(method, request, parser);
             } catch (EtcdException e) {
-                throw prefix.isEmpty()
-                        ? e
-                        : new EtcdException(
-                                e.code(),
-                                e.text()
-                                        .replace(" --token,", "")
-                                        .replace("--endpoints", "--to")
-                                        .replaceAll("--(user|cacert|cert|key|insecure-skip)\\b", "--" + prefix + "$1"));
+                String ofTarget = e.text()
+                        .replace(" --token,", "")
+                        .replace("--endpoints", "--to")
+                        .replaceAll("--(user|cacert|cert|key|insecure-skip)\\b", "--to-$1");
+                throw target ? new EtcdException(e.code(), ofTarget) : e;
             }
         }
 

@@ -46,12 +46,10 @@ final class HandoverCommand extends RemoteCommand implements Runnable {
             };
         }
         String agent = result.text("agent");
-        printResult(
-                result.source(),
-                PlainText.escape(
-                        undo
-                                ? "the next stop of " + agent + " drains its instances"
-                                : "stop and start " + agent + " before " + result.text("until")
-                                        + ": its instances stay listed until then"));
+        String text = undo
+                ? "the next stop of " + agent + " drains its instances"
+                : "stop and start " + agent + " before " + result.text("until")
+                        + ": its instances stay listed until then";
+        printResult(result.source(), PlainText.escape(text));
     }
 }

@@ -116,15 +116,13 @@ final class ImportCommand {
         @Override
         public void run() {
             for (String scope : List.of("CONSUL_NAMESPACE", "CONSUL_PARTITION")) {
-                if (!"default".equals(Objects.requireNonNullElse(given(null, scope), "default"))) {
-                    throw usage(scope + " is set, but only the default one can be copied: unset it");
-                }
+                String name = Objects.requireNonNullElse(given(null, scope), "default");
+                refuseIf(!name.equals("default"), scope + " is set, but only the default one can be copied: unset it");
             }
             ImportReport report = new ConsulImport(consul(), agent(), prefix.replaceFirst("^/", ""), overwrite, dryRun)
                     .run(new Messages(err()));
-            printResult(
-                    report.json().put("dryRun", dryRun),
-                    report.text(dryRun) + (dryRun ? "\ndry run: nothing was written" : ""));
+            String text = report.text(dryRun) + (dryRun ? "\ndry run: nothing was written" : "");
+            printResult(report.json().put("dryRun", dryRun), text);
             out().flush();
             long different = report.total(ImportReport.Outcome.DIFFERENT);
             long missing = different + report.total(ImportReport.Outcome.REFUSED);
@@ -180,8 +178,7 @@ final class ImportCommand {
                     || isOn("CONSUL_HTTP_SSL", false)
                     || (scheme == null && tlsOptions);
             refuseIf(tlsOptions && !https, "the TLS options need an https URL in --from");
-            String host =
-                    parts.group(2).matches(".*:\\d+") ? parts.group(2) : parts.group(2) + (https ? ":443" : ":80");
+            String host = parts.group(2) + (parts.group(2).matches(".*:\\d+") ? "" : https ? ":443" : ":80");
             String authorities = given(ca, "CONSUL_CACERT");
             if (https && authorities == null && given(null, "CONSUL_CAPATH") != null) {
                 throw usage(

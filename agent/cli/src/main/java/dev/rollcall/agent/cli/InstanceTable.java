@@ -53,9 +53,8 @@ final class InstanceTable {
                     LONG_META.matcher(Table.pairs(instance.object("meta"))).replaceFirst("$1.."));
             notes(instance).forEach(note -> notes.append("\n" + PlainText.escape(instance.text("id") + ": " + note)));
         }
-        return table.omitEmpty("SERVICE", "EXTERNAL", "IMPORTED FROM", "REGISTERED ID", "SHARE", "PORTS", "META")
-                        .text()
-                + notes;
+        table.omitEmpty("SERVICE", "EXTERNAL", "IMPORTED FROM", "REGISTERED ID", "SHARE", "PORTS", "META");
+        return table.text() + notes;
     }
 
     private static List<String> notes(JsonReader instance) {

@@ -111,11 +111,7 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
         for (JsonReader local : own) {
             for (JsonReader instance : instances) {
                 if (sameRecord(instance, local) && local.has("checks")) {
-                    addNames(
-                            instance.children("checks"),
-                            local.children("checks").stream()
-                                    .filter(check -> !check.has("tag"))
-                                    .toList());
+                    addNames(instance.children("checks"), local.children("checks"));
                     instance.source().put("checks", local.source().getValue("checks"));
                 }
             }
@@ -123,7 +119,8 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
     }
 
     /** The record has the names of the checks that decide the status, in the same order. */
-    private static void addNames(List<JsonReader> ofRecord, List<JsonReader> ofAgent) {
+    private static void addNames(List<JsonReader> ofRecord, List<JsonReader> all) {
+        var ofAgent = all.stream().filter(check -> !check.has("tag")).toList();
         for (int i = 0; i < ofAgent.size() && ofRecord.size() == ofAgent.size(); i++) {
             ofAgent.get(i).source().put("name", ofRecord.get(i).text("name"));
         }

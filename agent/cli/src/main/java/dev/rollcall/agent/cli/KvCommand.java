@@ -2,14 +2,19 @@ package dev.rollcall.agent.cli;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.DeleteRangeResponse;
+import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.ResponseHeader;
+import dev.rollcall.storage.api.WatchCreateRequest;
+import dev.rollcall.storage.api.WatchRequest;
+import dev.rollcall.storage.api.WatchResponse;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -17,26 +22,40 @@ import java.util.Base64;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
         name = "kv",
         description = "Reads and writes keys.",
-        subcommands = {KvCommand.Get.class, KvCommand.Put.class, KvCommand.Del.class, KvWatchCommand.class},
+        subcommands = {KvCommand.Get.class, KvCommand.Put.class, KvCommand.Del.class, KvCommand.Watch.class},
         footer = {"", "Example: rollcall kv get --prefix rollcall/instances/"})
 final class KvCommand {
+    /** Base class of commands that select a key or all keys with a prefix. */
+    abstract static class RangeCommand extends RemoteCommand {
+        @Parameters(paramLabel = "KEY", description = "the key")
+        String key = "";
+
+        @Option(names = "--prefix", description = "all keys that begin with KEY; an empty KEY selects all keys")
+        boolean prefix;
+
+        final KeyRange keys() {
+            return prefix ? KeyRange.prefix(ByteString.copyFromUtf8(key)) : KeyRange.key(ByteString.copyFromUtf8(key));
+        }
+
+        /** Prints a key or value, which need not be valid text. */
+        final void println(ByteString line) {
+            ((BinaryPrintWriter) out()).println(line);
+        }
+    }
+
     @Command(
             name = "get",
             description =
                     "Prints a key, or all keys with a prefix: key and value on separate lines. Exit code 1 if KEY does"
                             + " not exist.",
             footer = {"", "Example: rollcall kv get config/limit"})
-    static final class Get extends RemoteCommand implements Runnable {
-        @Mixin
-        private KeyOptions range = new KeyOptions();
-
+    static final class Get extends RangeCommand implements Runnable {
         @Option(names = "--rev", paramLabel = "N", description = "revision to read (default: latest)")
         private long revision;
 
@@ -55,8 +74,7 @@ final class KvCommand {
         public void run() {
             warnIfNegative("--rev", revision);
             warnIfNegative("--limit", limit);
-            RangeRequest request = range.keys()
-                    .request()
+            RangeRequest request = keys().request()
                     .setRevision(revision)
                     .setLimit(limit)
                     .setKeysOnly(keysOnly)
@@ -79,8 +97,15 @@ final class KvCommand {
                     }
                 }
             }
-            if (response.getKvsCount() == 0 && !range.isPrefix()) {
-                throw new CommandException("key '" + range.text() + "' does not exist");
+            if (response.getKvsCount() == 0 && !prefix) {
+                throw new CommandException("key '" + key + "' does not exist");
+            }
+        }
+
+        /** For options that etcd reads as not set if they are negative. */
+        private void warnIfNegative(String option, long value) {
+            if (value < 0) {
+                report(option + " is ignored, because it is negative");
             }
         }
     }
@@ -105,10 +130,9 @@ final class KvCommand {
 
         @Override
         public Integer call() throws IOException {
-            String given = value;
             PutRequest request = PutRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8(key))
-                    .setValue(given == null ? ByteString.readFrom(System.in) : ByteString.copyFromUtf8(given))
+                    .setValue(value == null ? ByteString.readFrom(System.in) : ByteString.copyFromUtf8(value))
                     .setLease(leaseId())
                     .build();
             PutResponse response = send(EtcdMethod.PUT, request, PutResponse.parser());
@@ -117,14 +141,10 @@ final class KvCommand {
         }
 
         private long leaseId() {
-            String given = lease;
-            if (given == null) {
-                return 0;
-            }
             try {
-                return Long.parseUnsignedLong(given, 16);
+                return lease == null ? 0 : Long.parseUnsignedLong(lease, 16);
             } catch (NumberFormatException e) {
-                throw usage("--lease: '" + given + "' is not a lease id in hexadecimal");
+                throw usage("--lease: '" + lease + "' is not a lease id in hexadecimal");
             }
         }
     }
@@ -133,19 +153,80 @@ final class KvCommand {
             name = "del",
             description = "Deletes a key, or all keys with a prefix, and prints the number of deleted keys.",
             footer = {"", "Example: rollcall kv del --prefix config/"})
-    static final class Del extends RemoteCommand implements Runnable {
-        @Mixin
-        private KeyOptions range = new KeyOptions();
-
+    static final class Del extends RangeCommand implements Runnable {
         @Override
         public void run() {
-            DeleteRangeRequest request = DeleteRangeRequest.newBuilder()
-                    .setKey(range.keys().start())
-                    .setRangeEnd(range.keys().end())
-                    .build();
-            DeleteRangeResponse response = send(EtcdMethod.DELETE_RANGE, request, DeleteRangeResponse.parser());
+            var request = DeleteRangeRequest.newBuilder().setKey(keys().start()).setRangeEnd(keys().end());
+            DeleteRangeResponse response = send(EtcdMethod.DELETE_RANGE, request.build(), DeleteRangeResponse.parser());
             JsonObject result = revisionJson(response.getHeader()).put("deleted", response.getDeleted());
             printResult(result, Long.toString(response.getDeleted()));
+        }
+    }
+
+    @Command(
+            name = "watch",
+            description = "Prints changes of a key, or of all keys with a prefix, until interrupted or disconnected.",
+            footer = {"", "Example: rollcall kv watch --prefix rollcall/endpoints/orders/"})
+    static final class Watch extends RangeCommand implements Callable<Integer> {
+        @Option(names = "--rev", paramLabel = "N", description = "first revision (default: the next one)")
+        private long revision;
+
+        @Option(
+                names = "--count",
+                paramLabel = "N",
+                description = "exits after this number of changes (default: never)")
+        private long count;
+
+        private long shown;
+
+        @Override
+        public Integer call() throws IOException, InterruptedException {
+            refuseIf(revision < 0, "--rev must not be negative");
+            refuseIf(count < 0, "--count must not be negative");
+            var create = WatchCreateRequest.newBuilder().setKey(keys().start()).setRangeEnd(keys().end());
+            var request = WatchRequest.newBuilder().setCreateRequest(create.setStartRevision(revision));
+            try (BlockingEtcdClient calls = etcdClient()) {
+                calls.stream(EtcdMethod.WATCH, request.build(), WatchResponse.parser(), this::showAll);
+            }
+            if (wantsMore()) {
+                throw new CommandException("the server ended the watch");
+            }
+            return 0;
+        }
+
+        /** Prints changes as they arrive. */
+        private boolean showAll(WatchResponse response) {
+            for (Event event : response.getEventsList()) {
+                if (wantsMore()) {
+                    show(event);
+                    shown++;
+                }
+            }
+            if (out().checkError() || response.getCanceled()) {
+                throw new CommandException(response.getCanceled() ? reason(response) : CommandException.NO_OUTPUT);
+            }
+            return wantsMore();
+        }
+
+        private boolean wantsMore() {
+            return count == 0 || shown < count;
+        }
+
+        private static String reason(WatchResponse response) {
+            return response.getCompactRevision() > 0
+                    ? "the revision has been compacted: history starts at revision " + response.getCompactRevision()
+                    : response.getCancelReason();
+        }
+
+        private void show(Event event) {
+            if (json()) {
+                JsonObject json = new JsonObject().put("type", event.getType().name());
+                out().println(json.mergeIn(KvCommand.json(event.getKv())).encode());
+            } else {
+                out().println(event.getType().name());
+                println(event.getKv().getKey());
+                println(event.getKv().getValue());
+            }
         }
     }
 

@@ -1,15 +1,11 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.base.GoDuration;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.IModelTransformer;
-import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.TypeConversionException;
 
 /** Base class of commands that outlast logins, certificates and restarts of their agent. */
 abstract class LastingCommand extends RemoteCommand implements Callable<Integer> {
@@ -23,18 +19,6 @@ abstract class LastingCommand extends RemoteCommand implements Callable<Integer>
         public CommandSpec transform(CommandSpec spec) {
             List.of("--write-out", "--json").forEach(name -> spec.remove(spec.findOption(name)));
             return spec;
-        }
-    }
-
-    /** Reads a time such as {@code 500ms}. */
-    static final class Time implements ITypeConverter<Duration> {
-        @Override
-        public Duration convert(String text) {
-            Duration time = GoDuration.parse(text);
-            if (time == null) {
-                throw new TypeConversionException("'" + text + "' is not a time such as 500ms, 10s or 2m");
-            }
-            return time;
         }
     }
 

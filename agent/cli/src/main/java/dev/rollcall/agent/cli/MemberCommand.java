@@ -79,22 +79,17 @@ final class MemberCommand {
 
         @Override
         public void run() {
-            MemberAddRequest request = MemberAddRequest.newBuilder()
-                    .addAllPeerURLs(peerUrls)
-                    .setIsLearner(learner)
-                    .build();
+            var request = MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).setIsLearner(learner);
             MemberAddResponse response;
             try (BlockingEtcdClient calls = etcdClient()) {
                 List<Member> members = list(calls);
                 requireReachable(members);
-                if (!json()
-                        && (!name.matches("[^,=]+")
-                                || members.stream()
-                                        .anyMatch(other -> other.getName().equals(name)))) {
+                boolean taken = members.stream().map(Member::getName).anyMatch(name::equals);
+                if (!json() && (taken || !name.matches("[^,=]+"))) {
                     report(
                             "the new member cannot start with the printed flags: give it a name that no other member has, without ',' and '='");
                 }
-                response = calls.call(EtcdMethod.MEMBER_ADD, request, MemberAddResponse.parser());
+                response = calls.call(EtcdMethod.MEMBER_ADD, request.build(), MemberAddResponse.parser());
             }
             Member added = response.getMember();
             if (json()) {
@@ -118,10 +113,10 @@ final class MemberCommand {
                 throw new CommandException("--peer-urls: " + e.getMessage());
             }
             for (Member member : members) {
-                if (member.getPeerURLsCount() > 0
-                        && member.getPeerURLsList().stream().allMatch(Add::isLoopback)) {
+                List<String> urls = member.getPeerURLsList();
+                if (!urls.isEmpty() && urls.stream().allMatch(Add::isLoopback)) {
                     throw new CommandException("no member added: the peer URLs of " + member.getName() + ", "
-                            + String.join(",", member.getPeerURLsList())
+                            + String.join(",", urls)
                             + ", are not reachable from other hosts. Run 'rollcall member update " + member.getName()
                             + " --peer-urls http://ADDRESS:2380', restart the member, and try again");
                 }
@@ -135,9 +130,8 @@ final class MemberCommand {
         private String initialCluster(List<Member> members, long added) {
             List<String> urls = new ArrayList<>();
             for (Member member : members) {
-                String memberName = member.getID() == added
-                        ? name
-                        : member.getName().isEmpty() ? Long.toHexString(member.getID()) : member.getName();
+                String known = member.getName().isEmpty() ? Long.toHexString(member.getID()) : member.getName();
+                String memberName = member.getID() == added ? name : known;
                 member.getPeerURLsList().forEach(url -> urls.add(memberName + "=" + url));
             }
             return String.join(",", urls);
@@ -149,12 +143,10 @@ final class MemberCommand {
             description = "Removes a member permanently. Its process exits.",
             footer = {"", "Example: rollcall member remove n3"})
     static final class Remove extends ChangeCommand {
-
         @Override
         List<Member> change(BlockingEtcdClient calls, long id) {
-            MemberRemoveRequest request =
-                    MemberRemoveRequest.newBuilder().setID(id).build();
-            return calls.call(EtcdMethod.MEMBER_REMOVE, request, MemberRemoveResponse.parser())
+            var request = MemberRemoveRequest.newBuilder().setID(id);
+            return calls.call(EtcdMethod.MEMBER_REMOVE, request.build(), MemberRemoveResponse.parser())
                     .getMembersList();
         }
     }
@@ -175,11 +167,8 @@ final class MemberCommand {
 
         @Override
         List<Member> change(BlockingEtcdClient calls, long id) {
-            MemberUpdateRequest request = MemberUpdateRequest.newBuilder()
-                    .setID(id)
-                    .addAllPeerURLs(peerUrls)
-                    .build();
-            return calls.call(EtcdMethod.MEMBER_UPDATE, request, MemberUpdateResponse.parser())
+            var request = MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(peerUrls);
+            return calls.call(EtcdMethod.MEMBER_UPDATE, request.build(), MemberUpdateResponse.parser())
                     .getMembersList();
         }
     }
@@ -189,12 +178,10 @@ final class MemberCommand {
             description = "Promotes a learner that has caught up to a voter.",
             footer = {"", "Example: rollcall member promote n4"})
     static final class Promote extends ChangeCommand {
-
         @Override
         List<Member> change(BlockingEtcdClient calls, long id) {
-            MemberPromoteRequest request =
-                    MemberPromoteRequest.newBuilder().setID(id).build();
-            return calls.call(EtcdMethod.MEMBER_PROMOTE, request, MemberPromoteResponse.parser())
+            var request = MemberPromoteRequest.newBuilder().setID(id);
+            return calls.call(EtcdMethod.MEMBER_PROMOTE, request.build(), MemberPromoteResponse.parser())
                     .getMembersList();
         }
     }
@@ -223,12 +210,9 @@ final class MemberCommand {
         }
     }
 
-    private MemberCommand() {}
-
     private static List<Member> list(BlockingEtcdClient calls) {
-        MemberListRequest request =
-                MemberListRequest.newBuilder().setLinearizable(true).build();
-        return calls.call(EtcdMethod.MEMBER_LIST, request, MemberListResponse.parser())
+        var request = MemberListRequest.newBuilder().setLinearizable(true);
+        return calls.call(EtcdMethod.MEMBER_LIST, request.build(), MemberListResponse.parser())
                 .getMembersList();
     }
 

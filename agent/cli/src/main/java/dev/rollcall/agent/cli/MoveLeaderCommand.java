@@ -22,8 +22,7 @@ final class MoveLeaderCommand extends RemoteCommand implements Runnable {
     public void run() {
         try (BlockingEtcdClient calls = etcdClient()) {
             long id = MemberCommand.idOf(calls, member);
-            MoveLeaderRequest request =
-                    MoveLeaderRequest.newBuilder().setTargetID(id).build();
+            var request = MoveLeaderRequest.newBuilder().setTargetID(id).build();
             Endpoint leader = leader(calls, endpoints());
             BlockingEtcdClient.await(calls.start(leader, EtcdMethod.MOVE_LEADER, request, MoveLeaderResponse.parser()));
             String hexId = Long.toHexString(id);

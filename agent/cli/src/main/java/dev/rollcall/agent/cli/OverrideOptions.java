@@ -30,20 +30,11 @@ final class OverrideOptions {
     /** Returns the fields of the request. An invalid option is a usage error of the command. */
     JsonObject request(RemoteCommand command) {
         command.refuseIf(duration != null && until != null, "--for and --until contradict each other");
-        JsonObject request = new JsonObject();
-        if (reason != null) {
-            request.put("reason", reason);
+        Instant end = until == null ? null : Times.future(until);
+        if (until != null && end == null) {
+            throw command.usage("--until: '" + until + "' is not a time like 18:00 or 2026-01-31T18:00");
         }
-        if (duration != null) {
-            request.put("for", duration);
-        }
-        if (until != null) {
-            Instant end = Times.future(until);
-            if (end == null) {
-                throw command.usage("--until: '" + until + "' is not a time like 18:00 or 2026-01-31T18:00");
-            }
-            request.put("until", end.toString());
-        }
-        return request;
+        return AgentHttp.withoutNulls(
+                JsonObject.of("reason", reason, "for", duration, "until", end == null ? null : end.toString()));
     }
 }

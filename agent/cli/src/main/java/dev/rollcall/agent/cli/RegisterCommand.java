@@ -85,7 +85,7 @@ final class RegisterCommand extends RemoteCommand implements Runnable {
 
     private JsonObject request(InstanceName name) {
         Map<String, Integer> named = NamedPorts.ofFlag(ports);
-        return withoutNulls(new JsonObject()
+        return AgentHttp.withoutNulls(new JsonObject()
                 .put("service", name.service())
                 .put("id", name.hasId() ? name.id() : null)
                 .put("address", address)
@@ -117,11 +117,7 @@ final class RegisterCommand extends RemoteCommand implements Runnable {
     }
 
     private JsonObject check(String target, @Nullable String tag) {
-        return withoutNulls(JsonObject.of("target", target, "tag", tag, "interval", interval, "timeout", timeout));
-    }
-
-    private static JsonObject withoutNulls(JsonObject json) {
-        json.getMap().values().removeIf(value -> value == null);
-        return json;
+        var check = JsonObject.of("target", target, "tag", tag, "interval", interval, "timeout", timeout);
+        return AgentHttp.withoutNulls(check);
     }
 }

@@ -1,6 +1,5 @@
 package dev.rollcall.agent.cli;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.call.Backend;
@@ -151,11 +150,6 @@ public abstract class RemoteCommand extends BaseCommand {
         out().println(json() ? asJson.encode() : asText);
     }
 
-    /** Prints a key or value, which need not be valid text. */
-    final void println(ByteString line) {
-        ((BinaryPrintWriter) out()).println(line);
-    }
-
     final void requireOneAgent() {
         refuseIf(endpoints().size() != 1, name() + " needs exactly one agent: set --endpoints");
     }
@@ -168,12 +162,5 @@ public abstract class RemoteCommand extends BaseCommand {
     /** Name of the command. */
     protected final String name() {
         return spec().name();
-    }
-
-    /** For options that etcd reads as not set if they are negative. */
-    final void warnIfNegative(String option, long value) {
-        if (value < 0) {
-            report(option + " is ignored, because it is negative");
-        }
     }
 }

@@ -5,7 +5,6 @@ import dev.rollcall.agent.cli.run.OwnAgent;
 import dev.rollcall.agent.cli.run.Registration;
 import dev.rollcall.agent.cli.run.Supervisor;
 import dev.rollcall.agent.net.HostName;
-import dev.rollcall.registry.model.InvalidServiceException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,30 +81,23 @@ final class RunCommand extends LastingCommand {
             return new Supervisor(registration, this::report).run(command);
         } catch (CompletionException e) {
             report(String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
-            return e.getCause() instanceof OwnAgent.NotStartedException ended ? Math.max(1, ended.exitCode()) : 1;
+            return e.getCause() instanceof OwnAgent.NotStartedException ended ? Math.max(1, ended.exitCode) : 1;
         }
     }
 
     private Registration local(ParseResult parsed, List<String> agentFlags) {
         if (!agentFlags.isEmpty()) {
             String word = agentFlags.get(0).split("=", 2)[0];
+            refuseIf(!word.startsWith("-"), "'" + word + "' is no option: write the command after --");
             String meant = Suggestions.of(spec(), word);
-            throw usage(
-                    !word.startsWith("-")
-                            ? "'" + word + "' is no option: write the command after --"
-                            : "unknown option '" + word + "': "
-                                    + (meant == null ? "the flags of an agent need --join" : "try " + meant));
+            String advice = meant == null ? "the flags of an agent need --join" : "try " + meant;
+            throw usage("unknown option '" + word + "': " + advice);
         }
         for (String option : OF_OWN_AGENT) {
             refuseIf(parsed.hasMatchedOption(option), option + " needs --join");
         }
         refuseIf(endpoints().size() != 1, "run needs exactly one agent, that of this host: set --endpoints");
-        try {
-            service.validate();
-        } catch (InvalidServiceException | IllegalArgumentException e) {
-            throw usage(String.valueOf(e.getMessage()));
-        }
-        return new LocalRegistration(this, service);
+        return new LocalRegistration(this, parse("", service::validate));
     }
 
     private Registration own(ParseResult parsed, String members, List<String> agentFlags) {
@@ -129,11 +121,8 @@ final class RunCommand extends LastingCommand {
         }
         flags.addAll(agentFlags);
         String directory = orVariable(dataDirectory, "ROLLCALL_DATA_DIR");
-        return new OwnAgent(
-                flags,
-                directory == null ? null : Path.of(directory),
-                orVariable(listenUrls, "ROLLCALL_LISTEN_CLIENT_URLS"),
-                this::report);
+        String urls = orVariable(listenUrls, "ROLLCALL_LISTEN_CLIENT_URLS");
+        return new OwnAgent(flags, directory == null ? null : Path.of(directory), urls, this::report);
     }
 
     private static boolean has(List<String> flags, String name) {

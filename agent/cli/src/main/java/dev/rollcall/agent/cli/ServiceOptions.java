@@ -15,7 +15,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -23,9 +22,8 @@ import picocli.CommandLine.Option;
 
 /** The service of {@code rollcall run}, with the names of an agent's flags, and its form in the services file. */
 final class ServiceOptions {
-
     @Option(names = "--service", required = true, paramLabel = "NAME", description = "name of the service")
-    private String name = "";
+    String name = "";
 
     @Option(
             names = "--service-port",
@@ -59,17 +57,12 @@ final class ServiceOptions {
                     + " 'exec:PROGRAM ARGS' or ttl:30s; can be repeated (default: TCP on the port)")
     private List<String> checks = new ArrayList<>();
 
-    @Option(
-            names = "--check-interval",
-            paramLabel = "TIME",
-            converter = LastingCommand.Time.class,
-            description = "time between checks (default: 2s)")
+    @Option(names = "--check-interval", paramLabel = "TIME", description = "time between checks (default: 2s)")
     private @Nullable Duration interval;
 
     @Option(
             names = "--check-timeout",
             paramLabel = "TIME",
-            converter = LastingCommand.Time.class,
             description = "time after which a check fails (default: 1s; 10s for commands)")
     private @Nullable Duration timeout;
 
@@ -92,16 +85,14 @@ final class ServiceOptions {
     @Option(
             names = "--ttl",
             paramLabel = "TIME",
-            converter = LastingCommand.Time.class,
             description = "time until the instance gets no traffic if Rollcall is killed (default: 10s)")
-    private Duration ttl = Duration.ofSeconds(10);
+    Duration ttl = Duration.ofSeconds(10);
 
     @Option(
             names = "--drain-delay",
             paramLabel = "TIME",
-            converter = LastingCommand.Time.class,
             description = "time between the drain and the signal to the process (default: 3s)")
-    private Duration drainDelay = Duration.ofSeconds(3);
+    Duration drainDelay = Duration.ofSeconds(3);
 
     /** Returns an ID that is unique on this host. */
     String id() {
@@ -112,20 +103,8 @@ final class ServiceOptions {
         return NamedPorts.defaultOfFlag(ports);
     }
 
-    String name() {
-        return name;
-    }
-
-    Duration ttl() {
-        return ttl;
-    }
-
-    Duration drainDelay() {
-        return drainDelay;
-    }
-
-    /** Throws an {@link InvalidServiceException} or {@link IllegalArgumentException} if an option is invalid. */
-    void validate() {
+    /** Returns these options. Throws an {@link InvalidServiceException} or {@link IllegalArgumentException} if one is invalid. */
+    ServiceOptions validate() {
         ServiceDefinition.Builder service = ServiceDefinition.registeredAs(name).registeredId(id());
         tags.forEach(service::tag);
         NamedPorts.ofFlag(ports).forEach(service::port);
@@ -137,9 +116,9 @@ final class ServiceOptions {
         Set<String> keys = new HashSet<>();
         checks("localhost").forEach(check -> keys.addAll(check.keySet()));
         require(headers.isEmpty() || keys.contains("http"), "--check-header is for http:// and https:// checks");
-        require(
-                verify || keys.contains("tls-verify"),
-                "--check-tls-verify is for https://, tls:// and grpcs:// checks");
+        boolean tls = keys.contains("tls-verify");
+        require(verify || tls, "--check-tls-verify is for https://, tls:// and grpcs:// checks");
+        return this;
     }
 
     /** Returns the entry without ID and checks. */
@@ -183,8 +162,7 @@ final class ServiceOptions {
                     .put("headers", http ? headers() : null)
                     .put("tls-verify", action.tls() == null ? null : verify);
         }
-        check.getMap().values().removeIf(Objects::isNull);
-        return check.getMap();
+        return AgentHttp.withoutNulls(check).getMap();
     }
 
     private Map<String, List<String>> headers() {

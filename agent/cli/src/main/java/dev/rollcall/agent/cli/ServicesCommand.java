@@ -80,16 +80,14 @@ final class ServicesCommand extends RemoteCommand implements Runnable {
 
         @Override
         public void run() {
-            if (parent != null && parent.filter.isGiven()) {
-                throw usage("confirm takes no --filter: it removes all suspects of the service");
-            }
+            boolean filtered = parent != null && parent.filter.isGiven();
+            refuseIf(filtered, "confirm takes no --filter: it removes all suspects of the service");
             InstanceName name = InstanceName.ofService(this, service);
             AgentHttp http = agentHttp();
             String path = name.requireWhole(http).servicePath() + "/confirm";
             JsonReader result = http.send("POST", path, "", "removed", TIMEOUT);
-            printResult(
-                    result.source(),
-                    PlainText.escape(service + ": " + result.number("removed") + " suspect instances removed"));
+            String text = service + ": " + result.number("removed") + " suspect instances removed";
+            printResult(result.source(), PlainText.escape(text));
         }
     }
 }

@@ -62,13 +62,9 @@ final class SetCommand extends RemoteCommand implements Runnable {
 
     private JsonObject request() {
         refuseIf(noTags && !tags.isEmpty(), "--tag and --no-tags contradict each other");
-        JsonObject request = override.request(this);
-        if (weight != null) {
-            request.put("weight", weight);
-        }
-        if (noTags || !tags.isEmpty()) {
-            request.put("tags", new JsonArray(tags));
-        }
+        JsonArray newTags = noTags || !tags.isEmpty() ? new JsonArray(tags) : null;
+        JsonObject request = AgentHttp.withoutNulls(
+                override.request(this).put("weight", weight).put("tags", newTags));
         refuseIf(reset && !Set.of("reason").containsAll(request.fieldNames()), "--reset takes no other change");
         refuseIf(!reset && request.isEmpty(), "give --weight, --tag or --reset");
         return request;

@@ -38,12 +38,9 @@ final class StatusCommand extends RemoteCommand implements Callable<Integer> {
         AgentApi http = agentHttp();
         try (BlockingEtcdClient calls = etcdClient()) {
             Map<Endpoint, Future<StatusResponse>> responses = new LinkedHashMap<>();
-            for (Endpoint endpoint : endpoints()) {
-                responses.put(endpoint, calls.status(endpoint));
-            }
+            endpoints().forEach(endpoint -> responses.put(endpoint, calls.status(endpoint)));
             for (Map.Entry<Endpoint, Future<StatusResponse>> response : responses.entrySet()) {
-                JsonObject row =
-                        new JsonObject().put("endpoint", response.getKey().toString());
+                JsonObject row = JsonObject.of("endpoint", response.getKey().toString());
                 try {
                     StatusResponse status = BlockingEtcdClient.await(response.getValue());
                     healthy &= status.getErrorsCount() == 0 && status.getLeader() != 0;

@@ -18,7 +18,7 @@ import java.nio.file.Path;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -40,17 +40,14 @@ final class SupportBundleCommand extends RemoteCommand implements Callable<Integ
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT);
 
     /** Paths of the API by file name. */
-    private static final Map<String, String> PAGES = new LinkedHashMap<>();
-
-    static {
-        PAGES.put("metrics.txt", "/metrics");
-        PAGES.put("ready.txt", "/readyz?verbose");
-        PAGES.put("version.json", "/version");
-        PAGES.put("members.json", "/v1/members");
-        PAGES.put("flags.txt", "/debug/config");
-        PAGES.put("threads.txt", "/debug/threads");
-        PAGES.put("log.txt", "/debug/log");
-    }
+    private static final List<Map.Entry<String, String>> PAGES = List.of(
+            Map.entry("metrics.txt", "/metrics"),
+            Map.entry("ready.txt", "/readyz?verbose"),
+            Map.entry("version.json", "/version"),
+            Map.entry("members.json", "/v1/members"),
+            Map.entry("flags.txt", "/debug/config"),
+            Map.entry("threads.txt", "/debug/threads"),
+            Map.entry("log.txt", "/debug/log"));
 
     @Parameters(
             arity = "0..1",
@@ -99,7 +96,7 @@ final class SupportBundleCommand extends RemoteCommand implements Callable<Integ
             return;
         }
         boolean all = true;
-        for (Map.Entry<String, String> page : PAGES.entrySet()) {
+        for (Map.Entry<String, String> page : PAGES) {
             String name = directory + "/" + page.getKey();
             HttpResult response;
             try {
@@ -107,8 +104,7 @@ final class SupportBundleCommand extends RemoteCommand implements Callable<Integ
             } catch (IOException e) {
                 report(agent + " does not return " + page.getKey() + ": " + e.getMessage());
                 add(zip, name, "no response: " + e.getMessage() + "\n");
-                all = false;
-                break;
+                return;
             }
             add(zip, name, response.body());
             if (response.status() != 200 && page.getValue().startsWith("/debug/")) {

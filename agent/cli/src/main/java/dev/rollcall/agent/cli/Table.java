@@ -4,9 +4,8 @@ import dev.rollcall.net.text.PlainText;
 import io.vertx.core.json.JsonObject;
 import java.io.PrintWriter;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -14,12 +13,11 @@ import org.jspecify.annotations.Nullable;
 public final class Table {
     private static final String GAP = "  ";
 
-    private final List<String[]> rows = new ArrayList<>();
-
-    private final Set<String> omitted = new HashSet<>();
+    /** The heading and the cells of each column. */
+    private final List<List<String>> columns = new ArrayList<>();
 
     public Table(String... headings) {
-        rows.add(headings);
+        List.of(headings).forEach(heading -> columns.add(new ArrayList<>(List.of(heading))));
     }
 
     /**
@@ -27,15 +25,13 @@ public final class Table {
      * columns.
      */
     public void row(@Nullable Object... cells) {
-        String[] row = new String[rows.get(0).length];
-        if (cells.length != row.length) {
-            throw new IllegalArgumentException(cells.length + " cells for " + row.length + " headings");
+        if (cells.length != columns.size()) {
+            throw new IllegalArgumentException(cells.length + " cells for " + columns.size() + " headings");
         }
-        for (int i = 0; i < row.length; i++) {
+        for (int i = 0; i < cells.length; i++) {
             String text = cells[i] == null ? "" : PlainText.escape(String.valueOf(cells[i]));
-            row[i] = text.isEmpty() ? "-" : text;
+            columns.get(i).add(text.isEmpty() ? "-" : text);
         }
-        rows.add(row);
     }
 
     /** Returns a cell such as {@code grpc=9090,http=8080}. */
@@ -51,14 +47,10 @@ public final class Table {
         return value == null ? "" : value.toString().replaceFirst("\\.0$", "") + "%";
     }
 
-    /** Leaves out those of these columns that no row added so far has filled. */
+    /** Removes those of these columns that no row has filled. Call it after the last row. */
     Table omitEmpty(String... headings) {
-        for (String heading : headings) {
-            int column = List.of(rows.get(0)).indexOf(heading);
-            if (rows.stream().skip(1).allMatch(row -> row[column].equals("-"))) {
-                omitted.add(heading);
-            }
-        }
+        columns.removeIf(column -> List.of(headings).contains(column.get(0))
+                && column.stream().skip(1).allMatch("-"::equals));
         return this;
     }
 
@@ -68,22 +60,14 @@ public final class Table {
 
     /** Returns the lines, without a final line break. */
     String text() {
-        List<String> lines = new ArrayList<>();
-        int[] widths = new int[rows.get(0).length];
-        for (String[] row : rows) {
-            for (int i = 0; i < row.length; i++) {
-                widths[i] = Math.max(widths[i], row[i].length());
+        String[] lines = new String[columns.get(0).size()];
+        Arrays.fill(lines, "");
+        for (List<String> column : columns) {
+            int width = column.stream().mapToInt(String::length).max().orElseThrow();
+            for (int i = 0; i < lines.length; i++) {
+                lines[i] += column.get(i) + " ".repeat(width - column.get(i).length()) + GAP;
             }
         }
-        for (String[] row : rows) {
-            StringBuilder line = new StringBuilder();
-            for (int i = 0; i < row.length; i++) {
-                if (!omitted.contains(rows.get(0)[i])) {
-                    line.append(row[i] + " ".repeat(widths[i] - row[i].length()) + GAP);
-                }
-            }
-            lines.add(line.toString().stripTrailing());
-        }
-        return String.join("\n", lines);
+        return Arrays.stream(lines).map(String::stripTrailing).collect(Collectors.joining("\n"));
     }
 }

@@ -43,7 +43,6 @@ final class TemplateCommand extends LastingCommand {
     @Option(
             names = "--exec-timeout",
             paramLabel = "TIME",
-            converter = Time.class,
             description = "time after which that command is killed (default: 30s)")
     private @Nullable Duration execTimeout;
 
@@ -53,7 +52,6 @@ final class TemplateCommand extends LastingCommand {
     @Option(
             names = "--wait",
             paramLabel = "TIME",
-            converter = Time.class,
             description = "writes after this time without a change, and at the latest after ten times as long"
                     + " (default: 200ms)")
     private @Nullable Duration wait;
@@ -61,7 +59,6 @@ final class TemplateCommand extends LastingCommand {
     @Option(
             names = "--empty-delay",
             paramLabel = "TIME",
-            converter = Time.class,
             description =
                     "time for which an empty list must last if it is the first one of a connection (default: 10s)")
     private Duration emptyDelay = Duration.ofSeconds(10);

@@ -100,15 +100,11 @@ final class TlsOptions {
         if (ca == null && certificate == null && !skipVerification) {
             return null;
         }
-        TlsSettings.KeyFiles client =
-                certificate == null || key == null ? null : new TlsSettings.KeyFiles(certificate, key);
+        var client = certificate == null || key == null ? null : new TlsSettings.KeyFiles(certificate, key);
+        var files = new TlsSettings.Files(null, client, ca, null);
+        var verification = skipVerification ? TlsSettings.Verification.NONE : TlsSettings.Verification.OF_SERVERS;
         try {
-            return TlsCredentials.of(
-                    "client",
-                    new TlsSettings(
-                            new TlsSettings.Files(null, client, ca, null),
-                            skipVerification ? TlsSettings.Verification.NONE : TlsSettings.Verification.OF_SERVERS,
-                            TlsSettings.Protocols.DEFAULT));
+            return TlsCredentials.of("client", new TlsSettings(files, verification, TlsSettings.Protocols.DEFAULT));
         } catch (IOException e) {
             throw new CommandException(String.valueOf(e.getMessage()));
         }

@@ -63,18 +63,14 @@ final class XdsCommand {
         public final void run() {
             try {
                 List<Endpoint> agents = tls.parse(endpoints);
-                JsonObject node = new JsonObject()
-                        .put("id", id.isEmpty() ? spec().name() : id)
-                        .put("cluster", spec().name());
+                JsonObject node = JsonObject.of("id", id.isEmpty() ? spec().name() : id, "cluster", spec().name());
                 // Node.js needs a locality, also an empty one.
                 node.put("locality", zone.isEmpty() ? new JsonObject() : JsonObject.of("zone", zone));
                 Map<String, String> files = tls.paths();
-                if (!files.isEmpty() && !agents.stream().allMatch(Endpoint::tls)) {
-                    throw new IllegalArgumentException("certificates need --endpoints that begin with https://");
-                }
-                out().println(JsonObject.of("node", node)
-                        .mergeIn(bootstrap(agents, files))
-                        .encodePrettily());
+                boolean secure = agents.stream().allMatch(Endpoint::tls);
+                refuseIf(!files.isEmpty() && !secure, "certificates need --endpoints that begin with https://");
+                JsonObject file = JsonObject.of("node", node).mergeIn(bootstrap(agents, files));
+                out().println(file.encodePrettily());
             } catch (IllegalArgumentException e) {
                 throw usage(String.valueOf(e.getMessage()));
             }
@@ -226,10 +222,8 @@ final class XdsCommand {
             }
             JsonObject service = JsonObject.of("google_grpc", client);
             if (token != null) {
-                service.put(
-                        "initial_metadata",
-                        JsonArray.of(JsonObject.of(
-                                "key", "authorization", "value", "Bearer " + CredentialOptions.requireToken(token))));
+                String bearer = "Bearer " + CredentialOptions.requireToken(token);
+                service.put("initial_metadata", JsonArray.of(JsonObject.of("key", "authorization", "value", bearer)));
                 report("the file contains a token: let only Envoy read it");
             }
             return service;
@@ -246,7 +240,7 @@ final class XdsCommand {
                 // The route looks for the host in lower case.
                 String name = service.replaceFirst("=(http2|grpc)$", "").toLowerCase(Locale.ROOT);
                 if (name.contains("=")) {
-                    throw new IllegalArgumentException("--service " + service
+                    throw usage("--service " + service
                             + " has an unknown protocol: use =http2, =grpc, or none for HTTP/1.1");
                 }
                 refuseIf(names.contains(name), "--service names " + name + " twice");
@@ -262,7 +256,7 @@ final class XdsCommand {
             return clusters;
         }
 
-        private static JsonObject address(String option, String text) {
+        private JsonObject address(String option, String text) {
             try {
                 Authority address = Authority.parse(text).requirePort();
                 if (NetUtil.createByteArrayFromIpAddressString(address.host()) == null) {
@@ -271,8 +265,7 @@ final class XdsCommand {
                 return JsonObject.of(
                         "socket_address", JsonObject.of("address", address.host(), "port_value", address.port()));
             } catch (IllegalArgumentException e) {
-                throw new IllegalArgumentException(
-                        option + " '" + text + "' is not like 127.0.0.1:8000: " + e.getMessage(), e);
+                throw usage(option + " '" + text + "' is not like 127.0.0.1:8000: " + e.getMessage());
             }
         }
     }

@@ -76,10 +76,8 @@ public final class ManPage {
     /** Whether most commands have the option, as they have those of the connection. */
     private static boolean isCommon(OptionSpec option) {
         List<CommandSpec> all = CommandTree.subcommands(option.command().root());
-        return all.stream()
-                        .filter(each -> each.findOption(option.longestName()) != null)
-                        .count()
-                > all.size() / 3;
+        var having = all.stream().filter(each -> each.findOption(option.longestName()) != null);
+        return having.count() > all.size() / 3;
     }
 
     private void examples() {
@@ -109,9 +107,7 @@ public final class ManPage {
     }
 
     private void text(String line) {
-        page.append(line.strip().startsWith(".") ? "\\&" : "")
-                .append(escape(line.strip()))
-                .append('\n');
+        macro((line.strip().startsWith(".") ? "\\&" : "") + escape(line.strip()));
     }
 
     /** Keeps hyphens and quotes as they are typed in a shell. */

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.cli.help;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,9 +26,8 @@ public final class Overview {
                 CommandTree.subcommands(root).stream().map(CommandSpec::name).toList());
         StringBuilder commands = new StringBuilder();
         for (Group group : GROUPS) {
-            List<String> installed = Arrays.stream(group.commands().split(" ", -1))
-                    .filter(remaining::contains)
-                    .toList();
+            List<String> installed = new ArrayList<>(List.of(group.commands().split(" ", -1)));
+            installed.retainAll(remaining);
             remaining.removeAll(installed);
             commands.append(line(group.task(), installed));
         }

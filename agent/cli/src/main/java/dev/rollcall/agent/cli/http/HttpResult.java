@@ -34,10 +34,8 @@ public record HttpResult(int status, String body, long dateMs, long ageSeconds) 
     public JsonReader json() {
         try {
             Object value = Json.decodeValue(body);
-            return new JsonReader(
-                    value instanceof JsonObject object
-                            ? object
-                            : JsonObject.of(ARRAY, value instanceof JsonArray ? value : null));
+            JsonObject wrapped = JsonObject.of(ARRAY, value instanceof JsonArray ? value : null);
+            return new JsonReader(value instanceof JsonObject object ? object : wrapped);
         } catch (DecodeException notJson) {
             return new JsonReader(new JsonObject());
         }

@@ -13,8 +13,8 @@ import java.util.List;
 
 /** Creates the users and roles of a store. What exists stays, so that the changes can be repeated after a failure. */
 public interface AuthChanges {
-    /** Sends a change, and returns false for this error. */
-    boolean change(EtcdError harmless, EtcdMethod method, Message request);
+    /** Sends a change, and ignores this error. */
+    void change(EtcdError harmless, EtcdMethod method, Message request);
 
     default void addRole(String name, List<Permission> permissions) {
         var add = AuthRoleAddRequest.newBuilder().setName(name);

@@ -17,10 +17,13 @@ import dev.rollcall.storage.api.TokenListResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /** The users and roles of a store, and their copy in another. */
 final class AuthCopy {
     private static final String ROOT = "root";
+    private static final Empty EMPTY = Empty.getDefaultInstance();
+    private static final Predicate<EtcdException> UNKNOWN_METHOD = error -> error.code() == GrpcStatus.UNIMPLEMENTED;
 
     /** The roles of each user. */
     final Map<String, List<String>> users = new TreeMap<>();
@@ -28,26 +31,18 @@ final class AuthCopy {
     final Map<String, List<Permission>> roles = new TreeMap<>();
 
     AuthCopy(EtcdStore store) {
-        for (String name : store.call(EtcdMethod.ROLE_LIST, Empty.getDefaultInstance(), AuthRoleListResponse.parser())
-                .getRolesList()) {
-            AuthRoleGetRequest get =
-                    AuthRoleGetRequest.newBuilder().setRole(name).build();
+        var allRoles = store.call(EtcdMethod.ROLE_LIST, EMPTY, AuthRoleListResponse.parser());
+        for (String name : allRoles.getRolesList()) {
+            var get = AuthRoleGetRequest.newBuilder().setRole(name).build();
             // The permission that a store reports for root is not stored.
-            roles.put(
-                    name,
-                    name.equals(ROOT)
-                            ? List.of()
-                            : store.call(EtcdMethod.ROLE_GET, get, AuthRoleGetResponse.parser())
-                                    .getPermList());
+            var role = name.equals(ROOT) ? null : store.call(EtcdMethod.ROLE_GET, get, AuthRoleGetResponse.parser());
+            roles.put(name, role == null ? List.of() : role.getPermList());
         }
-        for (String name : store.call(EtcdMethod.USER_LIST, Empty.getDefaultInstance(), AuthUserListResponse.parser())
-                .getUsersList()) {
-            AuthUserGetRequest get =
-                    AuthUserGetRequest.newBuilder().setName(name).build();
-            users.put(
-                    name,
-                    List.copyOf(store.call(EtcdMethod.USER_GET, get, AuthUserGetResponse.parser())
-                            .getRolesList()));
+        var allUsers = store.call(EtcdMethod.USER_LIST, EMPTY, AuthUserListResponse.parser());
+        for (String name : allUsers.getUsersList()) {
+            var get = AuthUserGetRequest.newBuilder().setName(name).build();
+            var user = store.call(EtcdMethod.USER_GET, get, AuthUserGetResponse.parser());
+            users.put(name, List.copyOf(user.getRolesList()));
         }
     }
 
@@ -78,16 +73,12 @@ final class AuthCopy {
 
     /** Whether authentication is enabled. etcd 3.4 has no method for that, but says so when a login fails. */
     static boolean isEnabled(EtcdStore store) {
-        AuthStatusResponse status = store.callUnless(
-                error -> error.code() == GrpcStatus.UNIMPLEMENTED,
-                EtcdMethod.AUTH_STATUS,
-                Empty.getDefaultInstance(),
-                AuthStatusResponse.parser());
+        var status = store.callUnless(UNKNOWN_METHOD, EtcdMethod.AUTH_STATUS, EMPTY, AuthStatusResponse.parser());
         if (status != null) {
             return status.getEnabled();
         }
         try {
-            store.repeat(EtcdMethod.AUTHENTICATE, Empty.getDefaultInstance(), Empty.parser());
+            store.repeat(EtcdMethod.AUTHENTICATE, EMPTY, Empty.parser());
             return true;
         } catch (EtcdException e) {
             return !EtcdError.AUTH_NOT_ENABLED.matches(e);
@@ -96,11 +87,8 @@ final class AuthCopy {
 
     /** Number of long-lived tokens, which only Rollcall has. */
     static int tokens(EtcdStore store) {
-        TokenListResponse list = store.callUnless(
-                error -> error.code() == GrpcStatus.UNIMPLEMENTED || EtcdError.AUTH_NOT_ENABLED.matches(error),
-                EtcdMethod.TOKEN_LIST,
-                Empty.getDefaultInstance(),
-                TokenListResponse.parser());
+        Predicate<EtcdException> none = UNKNOWN_METHOD.or(EtcdError.AUTH_NOT_ENABLED::matches);
+        TokenListResponse list = store.callUnless(none, EtcdMethod.TOKEN_LIST, EMPTY, TokenListResponse.parser());
         return list == null ? 0 : list.getTokensCount();
     }
 }

@@ -127,11 +127,8 @@ final class ConsulCatalog {
         }
         Node existing = Node.read(job.rollcall(), name);
         if (existing != null && existing.hasAgent()) {
-            report.add(
-                    Kind.NODE,
-                    name,
-                    Outcome.REFUSED,
-                    "an agent of Rollcall has this name; its services are left out too");
+            String reason = "an agent of Rollcall has this name; its services are left out too";
+            report.add(Kind.NODE, name, Outcome.REFUSED, reason);
             return;
         }
         JsonObject request = only(node.fields, List.of("Node", "ID", "Address", "TaggedAddresses"))
@@ -140,13 +137,13 @@ final class ConsulCatalog {
         boolean same = existing != null && existing.summary().equals(node.summary()) && existing.hasAll(checks);
         Outcome outcome = register(Kind.NODE, name, existing != null, same, request.copy(), checks);
         for (JsonReader service : services) {
-            String item = name + "/" + service.text("ID");
-            boolean known = existing != null && existing.services.has(service.text("ID"));
-            List<JsonReader> own = node.checksOf(service.text("ID"));
+            String id = service.text("ID");
+            String item = name + "/" + id;
+            boolean known = existing != null && existing.services.has(id);
+            List<JsonReader> own = node.checksOf(id);
             boolean equal = existing != null
                     && known
-                    && existing.summary(existing.services.child(service.text("ID")))
-                            .equals(node.summary(service))
+                    && existing.summary(existing.services.child(id)).equals(node.summary(service))
                     && existing.hasAll(own);
             if (!List.of("", "typical").contains(service.text("Kind"))) {
                 report.leaveOut("proxies and gateways of the mesh", item);
@@ -154,13 +151,8 @@ final class ConsulCatalog {
                 // It would get another address or status than in Consul.
                 report.add(Kind.SERVICE, item, Outcome.REFUSED, "its node is not copied");
             } else {
-                register(
-                        Kind.SERVICE,
-                        item,
-                        known,
-                        equal,
-                        request.copy().put("Service", only(service, SERVICE_FIELDS)),
-                        own);
+                JsonObject withService = request.copy().put("Service", only(service, SERVICE_FIELDS));
+                register(Kind.SERVICE, item, known, equal, withService, own);
                 if (service.child("Connect").flag("Native")) {
                     report.leaveOut("the setting Connect.Native of services", item);
                 }
@@ -176,11 +168,9 @@ final class ConsulCatalog {
                 : !exists ? Outcome.COPIED : job.overwrite() ? Outcome.REPLACED : Outcome.DIFFERENT;
         String reason = "";
         if (outcome == Outcome.COPIED || outcome == Outcome.REPLACED) {
-            request.put(
-                    "Checks",
-                    new JsonArray(
-                            checks.stream().map(check -> copyOf(check, name)).toList()));
-            HttpResult response = send(request.put(DRY_RUN, job.dryRun()), name);
+            var copies = checks.stream().map(check -> copyOf(check, name)).toList();
+            HttpResult response =
+                    send(request.put("Checks", new JsonArray(copies)).put(DRY_RUN, job.dryRun()), name);
             outcome = response.ok() ? outcome : Outcome.REFUSED;
             reason = response.reason();
         }

@@ -3,7 +3,7 @@ package dev.rollcall.agent.cli.migrate;
 import dev.rollcall.agent.cli.http.HttpResult;
 import io.vertx.core.json.JsonArray;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.function.Consumer;
 
 /**
  * Copies the keys and the external services of a running Consul through the Consul API of an agent.
@@ -13,17 +13,6 @@ import java.util.stream.Stream;
  * @param dryRun whether nothing is written
  */
 public record ConsulImport(ConsulApi consul, ConsulApi rollcall, String prefix, boolean overwrite, boolean dryRun) {
-    /** What has no counterpart: its description, the path of its list, and the field that names an element. */
-    private record Feature(String what, String path, String field) {}
-
-    private static final String MESH_SETTINGS = "configuration entries of the mesh";
-    private static final List<Feature> FEATURES = List.of(
-            new Feature("ACL tokens (create them with 'rollcall token create')", "/v1/acl/tokens", "AccessorID"),
-            new Feature("ACL policies (create roles with 'rollcall auth' or etcdctl)", "/v1/acl/policies", "Name"),
-            new Feature("prepared queries", "/v1/query", "Name"),
-            new Feature("intentions", "/v1/connect/intentions", "DestinationName"),
-            new Feature("namespaces", "/v1/namespaces", "Name"),
-            new Feature("peerings", "/v1/peerings", "Name"));
     private static final List<String> CONFIG_KINDS = List.of(
             "proxy-defaults",
             "service-defaults",
@@ -64,24 +53,26 @@ public record ConsulImport(ConsulApi consul, ConsulApi rollcall, String prefix, 
     }
 
     private void listOthers(ImportReport report) {
-        Stream.concat(
-                        FEATURES.stream(),
-                        CONFIG_KINDS.stream().map(kind -> new Feature(MESH_SETTINGS, "/v1/config/" + kind, "Name")))
-                .forEach(feature -> {
-                    // Other errors mean that this Consul lacks the feature.
-                    HttpResult response = consul.send(
-                            feature.path,
-                            null,
-                            element -> report.leaveOut(
-                                    feature.what,
-                                    consul.object(feature.path, element).text(feature.field)));
-                    if (response.status() == 403) {
-                        report.note("lists that the token may not read", feature.path);
-                    }
-                });
+        list(report, "ACL tokens (create them with 'rollcall token create')", "/v1/acl/tokens", "AccessorID");
+        list(report, "ACL policies (create roles with 'rollcall auth' or etcdctl)", "/v1/acl/policies", "Name");
+        list(report, "prepared queries", "/v1/query", "Name");
+        list(report, "intentions", "/v1/connect/intentions", "DestinationName");
+        list(report, "namespaces", "/v1/namespaces", "Name");
+        list(report, "peerings", "/v1/peerings", "Name");
+        CONFIG_KINDS.forEach(kind -> list(report, "configuration entries of the mesh", "/v1/config/" + kind, "Name"));
         if (consul.get("/v1/catalog/datacenters") instanceof JsonArray names && names.size() > 1) {
             names.forEach(name ->
                     report.note("datacenters, of which one was copied (see --datacenter)", String.valueOf(name)));
+        }
+    }
+
+    /** Reports what has no counterpart, given its description, the path of its list, and the field that names an element. */
+    private void list(ImportReport report, String what, String path, String field) {
+        Consumer<Object> leaveOut =
+                element -> report.leaveOut(what, consul.object(path, element).text(field));
+        // Other errors mean that this Consul lacks the feature.
+        if (consul.send(path, null, leaveOut).status() == 403) {
+            report.note("lists that the token may not read", path);
         }
     }
 }

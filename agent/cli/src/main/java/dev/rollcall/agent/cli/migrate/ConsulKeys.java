@@ -72,12 +72,10 @@ final class ConsulKeys {
         }
         // No key has the highest index, so a dry run gets the refusals of a write without its effect.
         HttpResult created = write(entry, job.dryRun() ? Long.MAX_VALUE : 0);
-        if (!created.ok()) {
-            report.add(Kind.KEY, key, Outcome.REFUSED, created.reason());
-        } else if (isTrue(created)) {
-            report.add(Kind.KEY, key, Outcome.COPIED, "");
+        if (created.ok()) {
+            report.add(Kind.KEY, key, isTrue(created) ? Outcome.COPIED : compare(entry), "");
         } else {
-            report.add(Kind.KEY, key, compare(entry), "");
+            report.add(Kind.KEY, key, Outcome.REFUSED, created.reason());
         }
     }
 

@@ -163,10 +163,8 @@ public final class EtcdExport {
         LeaseTimeToLiveResponse lease = source.lease(id);
         if (lease != null) {
             long ttl = wholeTtl ? lease.getGrantedTTL() : Math.max(1, lease.getTTL());
-            target.change(
-                    EtcdError.LEASE_EXISTS,
-                    EtcdMethod.LEASE_GRANT,
-                    LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build());
+            var grant = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl);
+            target.change(EtcdError.LEASE_EXISTS, EtcdMethod.LEASE_GRANT, grant.build());
             granted.add(id);
         }
     }
@@ -213,15 +211,9 @@ public final class EtcdExport {
     }
 
     private boolean hasEnded(KeyValue key, Set<Long> alive) {
-        KeyValue whole = key;
-        if (key.getLease() == 0) {
-            // etcd 3.7 omits the lease with the value.
-            whole = new KeyCursor(
-                            source,
-                            RangeRequest.newBuilder().setKey(key.getKey()).build(),
-                            revision)
-                    .next();
-        }
+        RangeRequest get = KeyRange.key(key.getKey()).request().build();
+        // etcd 3.7 omits the lease with the value.
+        KeyValue whole = key.getLease() == 0 ? new KeyCursor(source, get, revision).next() : key;
         return whole != null && whole.getLease() != 0 && !alive.contains(whole.getLease());
     }
 

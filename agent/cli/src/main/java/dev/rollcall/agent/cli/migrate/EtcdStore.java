@@ -59,8 +59,8 @@ public final class EtcdStore implements AuthChanges {
     }
 
     @Override
-    public boolean change(EtcdError harmless, EtcdMethod method, Message request) {
-        return callUnless(harmless::matches, method, request, Empty.parser()) != null;
+    public void change(EtcdError harmless, EtcdMethod method, Message request) {
+        callUnless(harmless::matches, method, request, Empty.parser());
     }
 
     /** Like {@link #call}, but throws the error of the store. */
@@ -102,11 +102,8 @@ public final class EtcdStore implements AuthChanges {
     }
 
     List<Long> leases() {
-        return call(EtcdMethod.LEASE_LEASES, LeaseLeasesRequest.getDefaultInstance(), LeaseLeasesResponse.parser())
-                .getLeasesList()
-                .stream()
-                .map(LeaseStatus::getID)
-                .toList();
+        var all = call(EtcdMethod.LEASE_LEASES, LeaseLeasesRequest.getDefaultInstance(), LeaseLeasesResponse.parser());
+        return all.getLeasesList().stream().map(LeaseStatus::getID).toList();
     }
 
     /** Returns null for a lease that has ended. */

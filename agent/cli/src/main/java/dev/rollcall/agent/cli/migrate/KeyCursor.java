@@ -72,10 +72,8 @@ final class KeyCursor {
 
     /** Shortens the range of the request, unless the names of a segment are too large. */
     private void endSegment() {
-        RangeRequest names =
-                request.clone().setKeysOnly(true).setLimit(segmentKeys()).build();
-        RangeResponse segment =
-                store.callUnless(RangeScan::isTooLarge, EtcdMethod.RANGE, names, RangeResponse.parser());
+        var names = request.clone().setKeysOnly(true).setLimit(segmentKeys());
+        var segment = store.callUnless(RangeScan::isTooLarge, EtcdMethod.RANGE, names.build(), RangeResponse.parser());
         if (segment != null && segment.getMore() && segment.getKvsCount() > 0) {
             request.setRangeEnd(
                     KeyRange.after(segment.getKvs(segment.getKvsCount() - 1).getKey()));
@@ -84,14 +82,11 @@ final class KeyCursor {
 
     /** Passes each key of either cursor with its counterpart, which is null if the other lacks it. */
     static void join(KeyCursor first, KeyCursor second, BiConsumer<@Nullable KeyValue, @Nullable KeyValue> pairs) {
+        var byBytes = ByteString.unsignedLexicographicalComparator();
         KeyValue a = first.next();
         KeyValue b = second.next();
         while (a != null || b != null) {
-            int order = a == null
-                    ? 1
-                    : b == null
-                            ? -1
-                            : ByteString.unsignedLexicographicalComparator().compare(a.getKey(), b.getKey());
+            int order = a == null ? 1 : b == null ? -1 : byBytes.compare(a.getKey(), b.getKey());
             pairs.accept(order <= 0 ? a : null, order >= 0 ? b : null);
             a = order <= 0 ? first.next() : a;
             b = order >= 0 ? second.next() : b;

@@ -11,18 +11,9 @@ import org.jspecify.annotations.Nullable;
  * The process that the launcher has prepared for the user's program with {@code lib/run.sh}. It has the caller's descriptors,
  * arguments and limits, and waits for {@link #start}. It is no child of this JVM, so only the launcher learns its exit code.
  */
-final class HeldProgram {
+record HeldProgram(long pid, long listedPid, CompletableFuture<Integer> exit) {
     /** The exit code of this JVM that the launcher replaces with that of the program. */
     private static final int ENDED = 100;
-
-    private final long pid;
-    private final long listedPid;
-    private final CompletableFuture<Integer> exit = new CompletableFuture<>();
-
-    private HeldProgram(long pid, long listedPid) {
-        this.pid = pid;
-        this.listedPid = listedPid;
-    }
 
     /** Returns null if the launcher holds no program. Otherwise this JVM ends as soon as the launcher is killed. */
     static @Nullable HeldProgram find() {
@@ -35,8 +26,7 @@ final class HeldProgram {
                 .filter(status -> status.parent() == launcher && !status.zombie() && status.hasOwnId(pid))
                 .findFirst()
                 .flatMap(status -> ProcessHandle.of(status.pid()));
-        HeldProgram program =
-                new HeldProgram(pid, process.map(ProcessHandle::pid).orElse(pid));
+        var program = new HeldProgram(pid, process.map(ProcessHandle::pid).orElse(pid), new CompletableFuture<>());
         Daemons.thread("program", () -> program.watch(launcher, process)).start();
         return program;
     }
@@ -51,10 +41,6 @@ final class HeldProgram {
         }
         // The watchdogs stop the program and its agent.
         Runtime.getRuntime().halt(1);
-    }
-
-    CompletableFuture<Integer> exit() {
-        return exit;
     }
 
     ChildProcess start() throws IOException {

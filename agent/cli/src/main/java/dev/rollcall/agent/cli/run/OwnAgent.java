@@ -1,13 +1,17 @@
 package dev.rollcall.agent.cli.run;
 
+import dev.rollcall.agent.cli.http.HttpCall;
+import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.net.file.PrivateFiles;
+import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.transport.Transport;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -27,18 +31,21 @@ import org.jspecify.annotations.Nullable;
 public final class OwnAgent implements Registration {
     private static final long POLL_MS = 20;
     private static final long START_WITHOUT_SOCKET_MS = 5_000;
+    private static final long REGISTRATION_POLL_MS = 50;
+    private static final long START_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** An outage of the store delays the command by this time. */
+    private static final long STORE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final int MAX_RESPONSE_BYTES = 1 << 20;
 
     /** The agent has ended before it listened, and has printed why. */
     public static final class NotStartedException extends RuntimeException {
-        private final int exitCode;
+        public final int exitCode;
 
         NotStartedException(int exitCode) {
             super("the agent has ended with exit code " + exitCode + ", so the command was not started");
             this.exitCode = exitCode;
-        }
-
-        public int exitCode() {
-            return exitCode;
         }
     }
 
@@ -106,9 +113,7 @@ public final class OwnAgent implements Registration {
                     ms += POLL_MS) {
                 Thread.sleep(POLL_MS);
             }
-            String refusal = socket == null || listening.isDone()
-                    ? null
-                    : FirstRegistration.awaitRefusal(socket, () -> process.isAlive() && stop.getCount() > 0);
+            String refusal = socket == null || listening.isDone() ? null : awaitRefusal(socket, process);
             if (refusal != null) {
                 listening.completeExceptionally(new IllegalStateException("the command was not started: " + refusal));
             } else if (process.isAlive()) {
@@ -119,6 +124,41 @@ public final class OwnAgent implements Registration {
         } catch (IOException e) {
             report.accept("cannot start the agent: " + e.getMessage());
             return 1;
+        }
+    }
+
+    /** Returns why the store refuses a service; null if it accepts all, does not respond, or the agent does not tell. */
+    private @Nullable String awaitRefusal(Path socket, ChildProcess process) throws InterruptedException {
+        long deadline = System.nanoTime() + START_NANOS;
+        boolean started = false;
+        while (process.isAlive() && stop.getCount() > 0 && System.nanoTime() - deadline < 0) {
+            List<JsonReader> services = services(socket);
+            if (services != null) {
+                for (JsonReader service : services) {
+                    if (service.has("refusal")) {
+                        return service.text("refusal");
+                    }
+                }
+                if (services.stream().allMatch(service -> "registered".equals(service.text("state")))) {
+                    return null;
+                }
+                if (!started) {
+                    started = true;
+                    deadline = System.nanoTime() + STORE_NANOS;
+                }
+            }
+            Thread.sleep(REGISTRATION_POLL_MS);
+        }
+        return null;
+    }
+
+    /** Returns null while the agent starts, and no services if it does not show them. */
+    private static @Nullable List<JsonReader> services(Path socket) {
+        try {
+            HttpResult response = HttpCall.get(socket, "/v1/agent", Duration.ofNanos(STORE_NANOS), MAX_RESPONSE_BYTES);
+            return response.status() == 503 ? null : response.json().children("services");
+        } catch (IOException e) {
+            return null;
         }
     }
 

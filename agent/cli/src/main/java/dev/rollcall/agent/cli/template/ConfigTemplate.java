@@ -24,7 +24,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /** A template in FreeMarker's language. It can read lists of services, but no Java classes and no other files. */
-final class ConfigTemplate {
+record ConfigTemplate(Path file, Template template) {
     static final int MAX_OUTPUT_CHARS = 16 << 20;
 
     /** Returns the lists that a template asks for. */
@@ -32,17 +32,9 @@ final class ConfigTemplate {
         /**
          * @param service {@link EventStream#SERVICES} for the names of all services
          * @param resolve whether instances need IP addresses
-         * @throws IOException if the template asks for too many
+         * @throws TemplateModelException if the template asks for too many
          */
-        List<Object> of(String service, boolean resolve) throws IOException;
-    }
-
-    private final Path file;
-    private final Template template;
-
-    private ConfigTemplate(Path file, Template template) {
-        this.file = file;
-        this.template = template;
+        List<Object> of(String service, boolean resolve) throws TemplateModelException;
     }
 
     /**
@@ -91,29 +83,20 @@ final class ConfigTemplate {
             if (!arguments.isEmpty()) {
                 throw new TemplateModelException("services() takes no arguments: use service(\"web\") for one");
             }
-            return list(lists, EventStream.SERVICES, false);
+            return lists.of(EventStream.SERVICES, false);
         };
+        Map<String, TemplateMethodModelEx> functions =
+                Map.of("service", instances(lists, false), "resolved", instances(lists, true), "services", services);
         LimitedWriter out = new LimitedWriter();
         try {
-            Environment environment = template.createProcessingEnvironment(
-                    Map.of(
-                            "service",
-                            instances(lists, false),
-                            "resolved",
-                            instances(lists, true),
-                            "services",
-                            services),
-                    out);
+            Environment environment = template.createProcessingEnvironment(functions, out);
             environment.process();
             requireKnown(environment.getLocale());
         } catch (TemplateException e) {
             String blamed = e.getBlamedExpressionString();
             String message = e.getMessageWithoutStackTop().split("\n----|\n==> |\n\nThe blamed", 2)[0];
-            throw error(
-                    file,
-                    e.getLineNumber() == null ? 1 : e.getLineNumber(),
-                    message + (blamed == null ? "" : " " + blamed),
-                    e);
+            int line = e.getLineNumber() == null ? 1 : e.getLineNumber();
+            throw error(file, line, message + (blamed == null ? "" : " " + blamed), e);
         } catch (StackOverflowError e) {
             throw new IOException(file + ": a macro or function calls itself without end", e);
         }
@@ -144,16 +127,8 @@ final class ConfigTemplate {
             } catch (InvalidServiceException e) {
                 throw new TemplateModelException(e.getMessage());
             }
-            return list(lists, name.getAsString(), resolve);
+            return lists.of(name.getAsString(), resolve);
         };
-    }
-
-    private static List<Object> list(Lists lists, String service, boolean resolve) throws TemplateModelException {
-        try {
-            return lists.of(service, resolve);
-        } catch (IOException e) {
-            throw new TemplateModelException(e.getMessage());
-        }
     }
 
     private static IOException error(Path file, int line, String message, Exception cause) {

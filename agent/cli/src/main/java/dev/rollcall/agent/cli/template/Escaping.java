@@ -111,21 +111,18 @@ final class Escaping extends CommonMarkupOutputFormat<Escaping.Output> {
 
     @Override
     protected Output newTemplateMarkupOutputModel(@Nullable String plainText, @Nullable String markup) {
-        return new Output(this, plainText, markup);
+        return new Output(plainText, markup);
     }
 
     /** Text that is not escaped again. */
-    static final class Output extends CommonTemplateMarkupOutputModel<Output> {
-        private final Escaping format;
-
-        Output(Escaping format, @Nullable String plainText, @Nullable String markup) {
+    final class Output extends CommonTemplateMarkupOutputModel<Output> {
+        Output(@Nullable String plainText, @Nullable String markup) {
             super(plainText, markup);
-            this.format = format;
         }
 
         @Override
         public Escaping getOutputFormat() {
-            return format;
+            return Escaping.this;
         }
     }
 }

@@ -3,15 +3,19 @@ package dev.rollcall.agent.cli.template;
 import dev.rollcall.client.wire.EventStream;
 import dev.rollcall.client.wire.JsonMap;
 import dev.rollcall.client.wire.ListFeed;
+import dev.rollcall.net.Authority;
+import freemarker.template.TemplateModelException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -72,7 +76,7 @@ public final class Feeds implements AutoCloseable {
             text = template.render((service, resolve) -> {
                 if (!used.containsKey(service)) {
                     if (used.size() == MAX_LISTS) {
-                        throw new IOException("a template may use at most " + MAX_LISTS + " services");
+                        throw new TemplateModelException("a template may use at most " + MAX_LISTS + " services");
                     }
                     List<Object> list = feeds.computeIfAbsent(service, name -> start(name, inFile))
                             .get();
@@ -107,10 +111,35 @@ public final class Feeds implements AutoCloseable {
     private ListFeed<Object> start(String service, boolean inFile) {
         Function<JsonMap, List<Object>> reader = service.equals(EventStream.SERVICES)
                 ? ListFeed.names().andThen(List::<Object>copyOf)
-                : TemplateEndpoints::of;
+                : Feeds::endpoints;
         ListFeed<Object> feed = new ListFeed<>(agents, service, reader, inFile, emptyDelay, this::wake);
         feed.stream().start();
         return feed;
+    }
+
+    /** Converts an endpoint list into the maps that a template sees. As for gateways, a service without a port is no endpoint. */
+    private static List<Object> endpoints(JsonMap event) {
+        return event.require("endpoints").children("endpoints").stream()
+                .filter(record -> record.number("port", 0) != 0)
+                .sorted(Comparator.comparing(record -> record.text("id", "")))
+                .<Object>map(Feeds::endpoint)
+                .toList();
+    }
+
+    /** Templates get every field that the agent sends. */
+    private static Map<String, Object> endpoint(JsonMap record) {
+        Map<String, Object> fields =
+                new TreeMap<>(record.require("id").require("address").fields());
+        int port = (int) record.number("port", 0);
+        fields.put("port", port);
+        fields.putIfAbsent("name", record.text("service", ""));
+        fields.putIfAbsent("registeredId", record.text("id", ""));
+        fields.put("hostport", new Authority(record.text("address", ""), port).toString());
+        // Agents of 0.2.0 can send the weight 0, which nginx rejects.
+        fields.put("weight", (int) Math.max(1, record.number("weight", 0)));
+        fields.put("meta", new TreeMap<>(record.child("meta").fields()));
+        fields.put("ports", new TreeMap<>(record.child("ports").fields()));
+        return fields;
     }
 
     private void retain(Set<String> services) {
