@@ -37,26 +37,22 @@ public final class AgentsBenchmark extends ServersCommand {
     /** Longer than the time in which an agent joins several changes of a service. */
     private static final long PAUSE_MS = 100;
 
-    private static final double NANOS_PER_MS = 1e6;
     private static final double NANOS_PER_S = 1e9;
     private static final double US_PER_MS = 1e3;
     private static final double US_PER_S = 1e6;
 
     private long lost;
 
-    @Option(names = "--agents", paramLabel = "N", description = "client agents (default: ${DEFAULT-VALUE})")
+    @Option(names = "--agents", paramLabel = "N", description = "client agents" + DEFAULT)
     private int agents = 1_000;
 
-    @Option(names = "--nodes", paramLabel = "N", description = "voters (default: ${DEFAULT-VALUE})")
+    @Option(names = "--nodes", paramLabel = "N", description = "voters" + DEFAULT)
     private int nodes = 3;
 
-    @Option(names = "--changes", paramLabel = "N", description = "measured changes (default: ${DEFAULT-VALUE})")
+    @Option(names = "--changes", paramLabel = "N", description = "measured changes" + DEFAULT)
     private int changes = 100;
 
-    @Option(
-            names = "--seconds",
-            paramLabel = "N",
-            description = "time for the measurement without changes (default: ${DEFAULT-VALUE})")
+    @Option(names = "--seconds", paramLabel = "N", description = "time for the measurement without changes" + DEFAULT)
     private int seconds = 30;
 
     @Override
@@ -121,18 +117,15 @@ public final class AgentsBenchmark extends ServersCommand {
 
     private void changes(Process fleet, String command, String users, int count)
             throws IOException, InterruptedException {
-        double[] ms = new double[count];
-        for (int i = -Math.min(WARM_UP, count); i < count; i++) {
-            ms[Math.max(0, i)] = execute(fleet, command) / NANOS_PER_MS;
+        Percentiles.Measurement<IOException> change = () -> {
+            long nanos = execute(fleet, command);
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
-        }
-        Percentiles times = Percentiles.of(ms);
-        row(
-                "change of a service that " + users + " use, until the last knows it, p50 and p99 of %d, ms",
-                "%.1f and %.1f",
-                count,
-                times.p50(),
-                times.p99());
+            return nanos;
+        };
+        Percentiles.of(Math.min(WARM_UP, count), change);
+        Percentiles times = Percentiles.of(count, change);
+        String what = "change of a service that " + users + " use, until the last knows it, p50 and p99 of %d, ms";
+        row(what, "%.1f and %.1f", count, times.p50(), times.p99());
     }
 
     private void restart(Cluster voters, Process fleet) throws IOException, InterruptedException {
@@ -169,6 +162,8 @@ public final class AgentsBenchmark extends ServersCommand {
     }
 
     private Process startAgents(Cluster voters, Path data, Path log) throws IOException {
+        // The build puts it beside the jar of this class.
+        Path fleetJar = Directories.ownJar().resolveSibling("rollcall-fleet.jar");
         String join = voters.endpoints().stream().map(Object::toString).collect(Collectors.joining(","));
         List<String> command = List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -181,7 +176,7 @@ public final class AgentsBenchmark extends ServersCommand {
                 "-XX:InitialRAMPercentage=50",
                 "-XX:MaxRAMPercentage=50",
                 "-cp",
-                System.getProperty("java.class.path") + File.pathSeparator + fleetJar(),
+                System.getProperty("java.class.path") + File.pathSeparator + fleetJar,
                 "dev.rollcall.agent.AgentFleet",
                 Integer.toString(agents),
                 join,
@@ -189,10 +184,5 @@ public final class AgentsBenchmark extends ServersCommand {
         Process fleet = new ProcessBuilder(command).redirectError(log.toFile()).start();
         Runtime.getRuntime().addShutdownHook(new Thread(fleet::destroyForcibly, "kill-agents"));
         return fleet;
-    }
-
-    /** The build puts it beside the jar of this class. */
-    private static Path fleetJar() {
-        return Directories.ownJar().resolveSibling("rollcall-fleet.jar");
     }
 }

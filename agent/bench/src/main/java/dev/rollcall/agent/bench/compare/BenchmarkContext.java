@@ -31,9 +31,18 @@ record BenchmarkContext(
         PrintWriter log,
         int nodes,
         List<Row> rows) {
-    /** A step of a benchmark on one cluster. */
-    interface Step {
-        void run(Cluster cluster) throws InterruptedException;
+    /** A step of a benchmark on one cluster, or on both. */
+    interface Step<T> {
+        void run(T on) throws InterruptedException;
+    }
+
+    /** Something of each product. */
+    record Both<T>(T rollcall, T etcd) {
+        /** Runs a step on one after the other. The first one alternates with the turn. */
+        void inTurn(int turn, Step<T> step) throws InterruptedException {
+            step.run(turn % 2 == 0 ? rollcall : etcd);
+            step.run(turn % 2 == 0 ? etcd : rollcall);
+        }
     }
 
     Row addRow(String what, int rounds, Goal... goals) {
@@ -73,28 +82,22 @@ record BenchmarkContext(
         }
     }
 
-    /** Creates a cluster, which is not started yet. */
-    Cluster cluster(Product product) {
-        return new Cluster(product, nodes, directory, tls);
-    }
-
     /** Runs a step on a new cluster of each product, one after the other. The first product alternates with the turn. */
-    void onNewClusters(int turn, Step step) throws InterruptedException {
-        for (Product product : inTurn(turn, rollcall, etcd)) {
-            try (Cluster cluster = cluster(product)) {
+    void onNewClusters(int turn, Step<Cluster> step) throws InterruptedException {
+        new Both<>(rollcall, etcd).inTurn(turn, product -> {
+            try (Cluster cluster = new Cluster(product, nodes, directory, tls)) {
                 step.run(cluster);
             }
-        }
+        });
     }
 
-    /** Runs a step on both clusters, one after the other. The first cluster alternates with the turn. */
-    static void onBoth(int turn, Cluster rollcall, Cluster etcd, Step step) throws InterruptedException {
-        for (Cluster cluster : inTurn(turn, rollcall, etcd)) {
-            step.run(cluster);
+    /** Runs a step while a cluster of each product is running. */
+    void withBothClusters(Step<Both<Cluster>> step) throws InterruptedException {
+        try (Cluster ours = new Cluster(rollcall, nodes, directory, tls);
+                Cluster theirs = new Cluster(etcd, nodes, directory, tls)) {
+            ours.start();
+            theirs.start();
+            step.run(new Both<>(ours, theirs));
         }
-    }
-
-    private static <T> List<T> inTurn(int turn, T first, T second) {
-        return turn % 2 == 0 ? List.of(first, second) : List.of(second, first);
     }
 }

@@ -38,13 +38,9 @@ public final class CatalogBenchmark extends ServersCommand {
                     "a zone, a tag and metadata",
                     "zone == \"eu-3\" and tags contains \"c7\" and meta.version != \"3\""));
 
-    private record Filter(String name, String expression) {
-        String indexed() {
-            return path(expression);
-        }
-
-        String scan() {
-            return path("(" + expression + ")" + NO_INDEX);
+    private record Filter(String name, String expression, String indexed, String scan) {
+        Filter(String name, String expression) {
+            this(name, expression, path(expression), path("(" + expression + ")" + NO_INDEX));
         }
     }
 
@@ -126,7 +122,7 @@ public final class CatalogBenchmark extends ServersCommand {
         addLine("| more threads | %d |", ProcFiles.threads(pid) - threads);
     }
 
-    private void addRow(Agent agent, int size, Filter filter) throws IOException {
+    private void addRow(Agent agent, int size, Filter filter) throws IOException, InterruptedException {
         int found = agent.json(filter.indexed()).getJsonArray("instances").size();
         if (found != agent.json(filter.scan()).getJsonArray("instances").size()) {
             throw new CommandException("'" + filter.expression() + "' finds other instances without the index");
@@ -139,14 +135,12 @@ public final class CatalogBenchmark extends ServersCommand {
     }
 
     /** Returns the median and the 99th percentile of sequential queries, in milliseconds. */
-    private static Percentiles measure(Agent agent, String path, int queries) throws IOException {
-        double[] ms = new double[queries];
-        for (int i = 0; i < queries; i++) {
+    private static Percentiles measure(Agent agent, String path, int queries) throws IOException, InterruptedException {
+        return Percentiles.of(queries, () -> {
             long startNanos = System.nanoTime();
             agent.json(path);
-            ms[i] = (System.nanoTime() - startNanos) / NANOS_PER_MS;
-        }
-        return Percentiles.of(ms);
+            return System.nanoTime() - startNanos;
+        });
     }
 
     private static void awaitInstances(Agent agent, int size) throws IOException, InterruptedException {

@@ -54,12 +54,10 @@ final class Cluster implements AutoCloseable {
                 .collect(Collectors.joining(","));
         for (int i = 0; i < nodes; i++) {
             endpoints.add(new Endpoint("127.0.0.1", clientPorts.get(i), tls));
-            List<String> command = product.command(
-                    name(i),
-                    directory.resolve(name(i)),
-                    url(clientPorts.get(i), tls),
-                    url(peerPorts.get(i), tls),
-                    initialCluster);
+            String clientUrl = url(clientPorts.get(i), tls);
+            Path data = directory.resolve(name(i));
+            List<String> command =
+                    product.command(name(i), data, clientUrl, url(peerPorts.get(i), tls), initialCluster);
             members.add(new ServerProcess(command, directory.resolve(name(i) + ".log")));
         }
     }
@@ -175,17 +173,12 @@ final class Cluster implements AutoCloseable {
 
     /** Processor time of all members, in microseconds. */
     double cpuUs() {
-        return members.stream()
-                .mapToDouble(member -> ProcFiles.cpuUs(member.pid()))
-                .sum();
+        return members.stream().collect(Collectors.summingDouble(member -> ProcFiles.cpuUs(member.pid())));
     }
 
     /** Mean resident memory of the members, in MB. */
     double residentMb() {
-        return members.stream()
-                .mapToDouble(member -> ProcFiles.residentMb(member.pid()))
-                .average()
-                .orElse(0);
+        return members.stream().collect(Collectors.averagingDouble(member -> ProcFiles.residentMb(member.pid())));
     }
 
     @Override

@@ -33,7 +33,7 @@ public final class CompareCommand extends ServersCommand {
     @Option(
             names = {"-w", "--write-out"},
             paramLabel = "FORMAT",
-            description = "table, markdown or json (default: ${DEFAULT-VALUE})")
+            description = "table, markdown or json" + DEFAULT)
     private Format format = Format.table;
 
     @Override

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.bench.compare;
 
+import static dev.rollcall.agent.bench.compare.ServersCommand.DEFAULT;
+
 import dev.rollcall.agent.bench.load.LoadOptions;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,40 +36,31 @@ final class CompareOptions {
     @Option(names = "--tls", description = "encrypt all connections; only for the rows of loads")
     boolean tls;
 
-    @Option(names = "--rounds", paramLabel = "N", description = "rounds of each load (default: ${DEFAULT-VALUE})")
+    @Option(names = "--rounds", paramLabel = "N", description = "rounds of each load" + DEFAULT)
     int rounds = 5;
 
     @Option(
             names = "--warm-up",
             paramLabel = "N",
-            description = "operations on each cluster before the first round (default: ${DEFAULT-VALUE})")
+            description = "operations on each cluster before the first round" + DEFAULT)
     long warmUp = 300_000;
 
     @Option(
             names = "--key-space",
             paramLabel = "N",
-            description = "number of different keys; all are put first (default: ${DEFAULT-VALUE})")
+            description = "number of different keys; all are put first" + DEFAULT)
     long keySpace = 100_000;
 
-    @Option(
-            names = "--scale",
-            paramLabel = "FACTOR",
-            description = "multiplies the operations of a round (default: ${DEFAULT-VALUE})")
+    @Option(names = "--scale", paramLabel = "FACTOR", description = "multiplies the operations of a round" + DEFAULT)
     double scale = 1;
 
-    @Option(
-            names = "--trials",
-            paramLabel = "N",
-            description = "repetitions of starts and failovers (default: ${DEFAULT-VALUE})")
+    @Option(names = "--trials", paramLabel = "N", description = "repetitions of starts and failovers" + DEFAULT)
     int trials = 10;
 
-    @Option(names = "--keys", paramLabel = "N", description = "keys of the restart rows (default: ${DEFAULT-VALUE})")
+    @Option(names = "--keys", paramLabel = "N", description = "keys of the restart rows" + DEFAULT)
     int keys = 1_000_000;
 
-    @Option(
-            names = "--leases",
-            paramLabel = "N",
-            description = "leases that expire together (default: ${DEFAULT-VALUE})")
+    @Option(names = "--leases", paramLabel = "N", description = "leases that expire together" + DEFAULT)
     int leases = 100_000;
 
     /** Names of the rows, for the help text. */

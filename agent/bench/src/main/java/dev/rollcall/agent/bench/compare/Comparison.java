@@ -22,9 +22,9 @@ final class Comparison {
             new Kind(FailoverBenchmark.SILENT, new FailoverBenchmark(true)),
             new Kind(RegistrationBenchmark.NAME, context -> new RegistrationBenchmark().run(context)));
     private static final List<Kind> OF_ONE_VOTER = List.of(
-            new Kind(StartupBenchmark.NAME, new StartupBenchmark()),
-            new Kind(IdleMemoryBenchmark.NAME, new IdleMemoryBenchmark()),
-            new Kind(RestartBenchmark.NAME, new RestartBenchmark()));
+            new Kind("start", VoterBenchmarks::start),
+            new Kind("idle-memory", VoterBenchmarks::idleMemory),
+            new Kind("restart", VoterBenchmarks::restart));
 
     private record Kind(String name, Benchmark benchmark) {}
 
@@ -56,12 +56,9 @@ final class Comparison {
         Product etcd = Product.etcd(options.etcd).with(flags);
         List<String> environment = Machine.describe(directory, rollcall, etcd);
         TlsCredentials client = tls == null ? null : tls.client();
-        return run(
-                plan(options),
-                options,
-                environment,
-                nodes -> new BenchmarkContext(
-                        options, rollcall, etcd, directory, client, log, nodes, new ArrayList<>()));
+        IntFunction<BenchmarkContext> contexts = nodes ->
+                new BenchmarkContext(options, rollcall, etcd, directory, client, log, nodes, new ArrayList<>());
+        return run(plan(options), options, environment, contexts);
     }
 
     private static List<Run> plan(CompareOptions options) {
@@ -119,11 +116,7 @@ final class Comparison {
 
     /** The first line of a failure; the end of a server's log may follow it. */
     static String reason(RuntimeException failure) {
-        String line = String.valueOf(failure.getMessage())
-                .lines()
-                .findFirst()
-                .orElse("")
-                .strip();
+        String line = String.valueOf(failure.getMessage()).split("[\r\n]", 2)[0].strip();
         return failure instanceof CommandException ? line.replaceFirst(":$", "") : failure.toString();
     }
 }

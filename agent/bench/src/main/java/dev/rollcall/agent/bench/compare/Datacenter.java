@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One server and two client agents of Rollcall or Consul, on the loopback address, with Consul's HTTP API and DNS. */
@@ -95,10 +94,8 @@ final class Datacenter implements AutoCloseable {
         for (String name : List.of("server", "first", "second")) {
             List<Integer> ports = Ports.free(4);
             List<String> flags = product.isRollcall() ? rollcall(name, ports) : consul(name, ports);
-            ServerProcess process = new ServerProcess(
-                    product.command(Stream.concat(flags.stream(), more.apply(name).stream())
-                            .toList()),
-                    directory.resolve(name + ".log"));
+            List<String> command = product.with(flags).command(more.apply(name));
+            ServerProcess process = new ServerProcess(command, directory.resolve(name + ".log"));
             Agent agent = new Agent(process, ports.get(0), ports.get(1), ports.get(2));
             agents.add(agent);
             process.start();
@@ -158,9 +155,8 @@ final class Datacenter implements AutoCloseable {
     /** Processor time of all three agents, in milliseconds. */
     double cpuMs() {
         return agents.stream()
-                        .mapToDouble(agent -> ProcFiles.cpuUs(agent.process().pid()))
-                        .sum()
-                / 1_000;
+                .mapToDouble(agent -> ProcFiles.cpuUs(agent.process().pid()) / 1_000)
+                .sum();
     }
 
     @Override

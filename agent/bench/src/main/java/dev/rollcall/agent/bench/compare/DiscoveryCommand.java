@@ -26,46 +26,37 @@ public final class DiscoveryCommand extends ServersCommand {
     /** Keeps a round within the TTL of its checks. */
     private static final int MAX_SECONDS = 300;
 
-    @Option(
-            names = "--instances",
-            paramLabel = "N",
-            description = "registered instances, 20 of each service (default: ${DEFAULT-VALUE})")
+    @Option(names = "--instances", paramLabel = "N", description = "registered instances, 20 of each service" + DEFAULT)
     private int instances = 10_000;
 
     @Option(
             names = "--subscribers",
             paramLabel = "N",
-            description = "subscribers of the service that changes (default: ${DEFAULT-VALUE})")
+            description = "subscribers of the service that changes" + DEFAULT)
     private int subscribers = 1_000;
 
-    @Option(names = "--changes", paramLabel = "N", description = "measured changes (default: ${DEFAULT-VALUE})")
+    @Option(names = "--changes", paramLabel = "N", description = "measured changes" + DEFAULT)
     private int changes = 200;
 
     @Option(names = "--consul", paramLabel = "PATH", description = "Consul's executable")
     private @Nullable Path consul;
 
-    @Option(
-            names = "--rounds",
-            paramLabel = "N",
-            description = "with --consul: starts of each product (default: ${DEFAULT-VALUE})")
+    @Option(names = "--rounds", paramLabel = "N", description = "with --consul: starts of each product" + DEFAULT)
     private int rounds = 3;
 
     @Option(
             names = "--registrations",
             paramLabel = "N",
-            description = "with --consul: instances that one agent registers (default: ${DEFAULT-VALUE})")
+            description = "with --consul: instances that one agent registers" + DEFAULT)
     private int registrations = 900;
 
     @Option(
             names = "--rest",
             paramLabel = "S",
-            description = "with --consul: seconds until the agents are measured at rest (default: ${DEFAULT-VALUE})")
+            description = "with --consul: seconds until the agents are measured at rest" + DEFAULT)
     private int rest = 45;
 
-    @Option(
-            names = "--seconds",
-            paramLabel = "S",
-            description = "with --consul: duration of a load (default: ${DEFAULT-VALUE})")
+    @Option(names = "--seconds", paramLabel = "S", description = "with --consul: duration of a load" + DEFAULT)
     private int seconds = 5;
 
     @Override
@@ -74,14 +65,13 @@ public final class DiscoveryCommand extends ServersCommand {
                 ? List.of("--rounds", "--registrations", "--rest", "--seconds")
                 : List.of("--instances", "--subscribers");
         for (String option : unused) {
-            if (spec().commandLine().getParseResult().hasMatchedOption(option)) {
-                throw usage(option + (consul == null ? " needs --consul" : " has no effect with --consul"));
-            }
+            boolean given = spec().commandLine().getParseResult().hasMatchedOption(option);
+            refuseIf(given, option + (consul == null ? " needs --consul" : " has no effect with --consul"));
         }
-        if (registrations < MIN_REGISTRATIONS || registrations > MAX_REGISTRATIONS) {
-            throw usage("--registrations: " + MIN_REGISTRATIONS + " to " + MAX_REGISTRATIONS + " expected, not "
-                    + registrations);
-        }
+        refuseIf(
+                registrations < MIN_REGISTRATIONS || registrations > MAX_REGISTRATIONS,
+                "--registrations: " + MIN_REGISTRATIONS + " to " + MAX_REGISTRATIONS + " expected, not "
+                        + registrations);
         requireRange("--rounds", rounds, MAX_SECONDS);
         requireRange("--rest", rest, MAX_SECONDS);
         requireRange("--seconds", seconds, MAX_SECONDS);
@@ -93,8 +83,7 @@ public final class DiscoveryCommand extends ServersCommand {
     @Override
     void run(Path rollcall, Path directory) throws IOException, InterruptedException {
         if (consul != null) {
-            ConsulBenchmark.Options options =
-                    new ConsulBenchmark.Options(rounds, registrations, rest, changes, seconds);
+            var options = new ConsulBenchmark.Options(rounds, registrations, rest, changes, seconds);
             out().print(new ConsulBenchmark(directory, rollcall, consul, options).run(this::log));
             return;
         }

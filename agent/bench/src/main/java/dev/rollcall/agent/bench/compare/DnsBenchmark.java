@@ -30,13 +30,13 @@ public final class DnsBenchmark extends ServersCommand {
 
     private record Server(String name, ServerProcess process, int port) {}
 
-    @Option(names = "--unbound", paramLabel = "PATH", description = "unbound's executable (default: ${DEFAULT-VALUE})")
+    @Option(names = "--unbound", paramLabel = "PATH", description = "unbound's executable" + DEFAULT)
     private Path unbound = Path.of("unbound");
 
-    @Option(names = "--rounds", paramLabel = "N", description = "rounds of each load (default: ${DEFAULT-VALUE})")
+    @Option(names = "--rounds", paramLabel = "N", description = "rounds of each load" + DEFAULT)
     private int rounds = 5;
 
-    @Option(names = "--seconds", paramLabel = "N", description = "duration of a round (default: ${DEFAULT-VALUE})")
+    @Option(names = "--seconds", paramLabel = "N", description = "duration of a round" + DEFAULT)
     private int seconds = 5;
 
     @Override
@@ -47,10 +47,8 @@ public final class DnsBenchmark extends ServersCommand {
     @Override
     void run(Path launcher, Path directory) throws IOException, InterruptedException {
         List<Integer> ports = Ports.free(4);
-        try (ServerProcess rollcall =
-                        new ServerProcess(agent(launcher, directory, ports), directory.resolve("rollcall.log"));
-                ServerProcess rival =
-                        new ServerProcess(unbound(directory, ports.get(3)), directory.resolve("unbound.log"))) {
+        try (var rollcall = new ServerProcess(agent(launcher, directory, ports), directory.resolve("rollcall.log"));
+                var rival = new ServerProcess(unbound(directory, ports.get(3)), directory.resolve("unbound.log"))) {
             rollcall.start();
             rival.start();
             List<Server> servers =

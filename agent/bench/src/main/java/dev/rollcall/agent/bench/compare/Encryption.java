@@ -21,19 +21,15 @@ record Encryption(List<String> flags, TlsCredentials client) {
         CertificateAuthority.Validity validity = CertificateAuthority.Validity.of(Duration.ofDays(7));
         CertificateDirectory authority = CertificateDirectory.open(directory, "ca", validity);
         var files = authority.issue("member", null, CertificateAuthority.Use.PEER, List.of("127.0.0.1"), validity);
-        return new Encryption(
-                List.of(
-                        "--cert-file=" + files.certificate(),
-                        "--key-file=" + files.key(),
-                        "--peer-cert-file=" + files.certificate(),
-                        "--peer-key-file=" + files.key(),
-                        "--peer-trusted-ca-file=" + authority.caFile(),
-                        "--peer-client-cert-auth"),
-                TlsCredentials.of(
-                        "bench",
-                        new TlsSettings(
-                                new TlsSettings.Files(null, null, authority.caFile(), null),
-                                TlsSettings.Verification.OF_SERVERS,
-                                TlsSettings.Protocols.DEFAULT)));
+        List<String> flags = List.of(
+                "--cert-file=" + files.certificate(),
+                "--key-file=" + files.key(),
+                "--peer-cert-file=" + files.certificate(),
+                "--peer-key-file=" + files.key(),
+                "--peer-trusted-ca-file=" + authority.caFile(),
+                "--peer-client-cert-auth");
+        TlsSettings.Files trusted = new TlsSettings.Files(null, null, authority.caFile(), null);
+        TlsSettings tls = new TlsSettings(trusted, TlsSettings.Verification.OF_SERVERS, TlsSettings.Protocols.DEFAULT);
+        return new Encryption(flags, TlsCredentials.of("bench", tls));
     }
 }

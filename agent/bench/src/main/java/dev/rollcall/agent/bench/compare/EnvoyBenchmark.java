@@ -69,24 +69,21 @@ public final class EnvoyBenchmark implements AutoCloseable {
         GrpcChannel writer = agent.connect(0);
         move(writer);
         writeConfiguration();
-        startEnvoy();
+        restartEnvoy();
         log.accept("changes by xDS");
         measure(writer, "web", WARM_UP, 0);
         String rows = row("change until Envoy uses it, by xDS", measure(writer, "web", changes, 0));
         log.accept("changes by DNS");
         rows += row("the same by DNS, asked each second", measure(writer, "dns", changes, DNS_REFRESH_MS));
-        rows += row("start until ready, one service", starts());
+        rows += row("start until ready, one service", Percentiles.of(STARTS, this::restartEnvoy));
         log.accept("starts with " + services + " services");
+        int count = services * INSTANCES_PER_SERVICE;
         InstanceRecords.putAll(
-                writer,
-                services * INSTANCES_PER_SERVICE,
-                i -> InstanceRecords.instance("s" + i / INSTANCES_PER_SERVICE, "i" + i, i));
-        rows += row(String.format(Locale.ROOT, "start until ready, %,d more", services), starts());
-        await(
-                adminPort,
-                "admin",
-                "/stats?filter=^cluster.s" + (services - 1) + ".membership_healthy",
-                body -> body.strip().endsWith(": " + INSTANCES_PER_SERVICE));
+                writer, count, i -> InstanceRecords.instance("s" + i / INSTANCES_PER_SERVICE, "i" + i, i));
+        String more = String.format(Locale.ROOT, "start until ready, %,d more", services);
+        rows += row(more, Percentiles.of(STARTS, this::restartEnvoy));
+        String healthy = "/stats?filter=^cluster.s" + (services - 1) + ".membership_healthy";
+        await(adminPort, "admin", healthy, body -> body.strip().endsWith(": " + INSTANCES_PER_SERVICE));
         return "| What | p50 ms | p99 ms |\n|---|---|---|\n" + rows;
     }
 
@@ -99,18 +96,15 @@ public final class EnvoyBenchmark implements AutoCloseable {
                 "--endpoints=" + agent.endpoints().get(0),
                 "--listen=127.0.0.1:" + gatewayPort,
                 "--admin=127.0.0.1:" + adminPort)));
-        bootstrap
-                .getJsonObject("static_resources")
-                .put(
-                        "clusters",
-                        new JsonArray(String.format(Locale.ROOT, """
+        String clusters = String.format(Locale.ROOT, """
                 [{"name": "dns", "type": "STRICT_DNS", "dns_lookup_family": "V4_ONLY", "dns_refresh_rate": "%ds",
                   "typed_dns_resolver_config": {"name": "envoy.network.dns_resolver.cares", "typed_config": {
                     "@type": "type.googleapis.com/envoy.extensions.network.dns_resolver.cares.v3.CaresDnsResolverConfig",
                     "resolvers": [{"socket_address": {"address": "127.0.0.1", "port_value": %d}}]}},
                   "load_assignment": {"cluster_name": "dns", "endpoints": [{"lb_endpoints": [{"endpoint": {"address": {
                     "socket_address": {"address": "web.service.rollcall.", "port_value": %d}}}}]}]}}]
-                """, DNS_REFRESH_MS / 1_000, dnsPort, servicePort)));
+                """, DNS_REFRESH_MS / 1_000, dnsPort, servicePort);
+        bootstrap.getJsonObject("static_resources").put("clusters", new JsonArray(clusters));
         Files.writeString(configuration, bootstrap.encode());
     }
 
@@ -124,36 +118,27 @@ public final class EnvoyBenchmark implements AutoCloseable {
     }
 
     /** @param periodMs each change follows a random part of this time after the previous one was seen */
-    private double[] measure(GrpcChannel writer, String cluster, int changes, int periodMs)
+    private Percentiles measure(GrpcChannel writer, String cluster, int changes, int periodMs)
             throws InterruptedException {
         Random random = new Random(1);
         String current = move(writer);
         await(gatewayPort, cluster, "/", current::equals);
-        double[] ms = new double[changes];
-        for (int i = 0; i < changes; i++) {
+        return Percentiles.of(changes, () -> {
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS + random.nextInt(periodMs + 1));
             long startNanos = System.nanoTime();
             String address = move(writer);
             await(gatewayPort, cluster, "/", address::equals);
-            ms[i] = (System.nanoTime() - startNanos) / 1e6;
-        }
-        return ms;
+            return System.nanoTime() - startNanos;
+        });
     }
 
-    private double[] starts() throws InterruptedException {
-        double[] ms = new double[STARTS];
-        for (int i = 0; i < STARTS; i++) {
-            envoy.close();
-            ms[i] = startEnvoy();
-        }
-        return ms;
-    }
-
-    private double startEnvoy() throws InterruptedException {
+    /** Returns the nanoseconds until the new process is ready. */
+    private long restartEnvoy() throws InterruptedException {
+        envoy.close();
         long startNanos = System.nanoTime();
         envoy.start();
         await(adminPort, "admin", "/ready", body -> body.startsWith("LIVE"));
-        return (System.nanoTime() - startNanos) / 1e6;
+        return System.nanoTime() - startNanos;
     }
 
     /** Repeats a request until its response is the wanted one. */
@@ -176,8 +161,7 @@ public final class EnvoyBenchmark implements AutoCloseable {
                 .await();
     }
 
-    private static String row(String what, double[] ms) {
-        Percentiles times = Percentiles.of(ms);
+    private static String row(String what, Percentiles times) {
         return String.format(Locale.ROOT, "| %s | %.1f | %.1f |\n", what, times.p50(), times.p99());
     }
 

@@ -15,13 +15,13 @@ public final class EnvoyCommand extends ServersCommand {
     @Option(names = "--envoy", paramLabel = "PATH", required = true, description = "Envoy's executable")
     private Path envoy = Path.of("envoy");
 
-    @Option(names = "--changes", paramLabel = "N", description = "measured changes (default: ${DEFAULT-VALUE})")
+    @Option(names = "--changes", paramLabel = "N", description = "measured changes" + DEFAULT)
     private int changes = 100;
 
     @Option(
             names = "--services",
             paramLabel = "N",
-            description = "services of five instances each, for the start (default: ${DEFAULT-VALUE})")
+            description = "services of five instances each, for the start" + DEFAULT)
     private int services = 1_000;
 
     @Override

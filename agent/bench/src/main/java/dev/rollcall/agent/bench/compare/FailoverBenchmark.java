@@ -40,13 +40,10 @@ record FailoverBenchmark(boolean silent) implements Benchmark {
         String what = (silent ? "leader's machine silent" : "kill -9 of the leader") + " to next acknowledged put";
         Row row = context.addRow(what, trials, Goal.atMost(Metric.TIME_MS, silent ? 1 : 0.4));
         row.remarks.add("medians of " + trials + " trials; default timeouts on both");
-        try (Cluster rollcall = context.cluster(context.rollcall());
-                Cluster etcd = context.cluster(context.etcd())) {
-            rollcall.start();
-            etcd.start();
+        context.withBothClusters(both -> {
             for (int trial = 1; trial <= trials; trial++) {
                 int number = trial;
-                BenchmarkContext.onBoth(trial, rollcall, etcd, cluster -> {
+                both.inTurn(trial, cluster -> {
                     POLL.until(() -> isHealthy(cluster), () -> cluster.product() + " has not recovered");
                     double ms = measure(cluster) / NANOS_PER_MS;
                     row.add(cluster.product(), Metric.TIME_MS, ms);
@@ -55,7 +52,7 @@ record FailoverBenchmark(boolean silent) implements Benchmark {
                             number, context.nodes(), silent ? SILENT : KILLED, cluster.product(), ms);
                 });
             }
-        }
+        });
     }
 
     /** Stops the leader, measures the time without a successful put in nanoseconds, and brings the leader back. */
@@ -70,9 +67,8 @@ record FailoverBenchmark(boolean silent) implements Benchmark {
             if (i != position) {
                 GrpcChannel channel = cluster.connect(i);
                 others.add(channel);
-                timers.add(channel.eventLoop()
-                        .scheduleAtFixedRate(
-                                () -> put(channel, acknowledged), 0, PUT_INTERVAL_MS, TimeUnit.MILLISECONDS));
+                Runnable put = () -> put(channel, acknowledged);
+                timers.add(channel.eventLoop().scheduleAtFixedRate(put, 0, PUT_INTERVAL_MS, TimeUnit.MILLISECONDS));
             }
         }
         long downNanos;
@@ -132,12 +128,10 @@ record FailoverBenchmark(boolean silent) implements Benchmark {
             }
         }
         long leader = members.get(0).getLeader();
-        long[] applied = members.stream()
-                .mapToLong(StatusResponse::getRaftAppliedIndex)
-                .sorted()
-                .toArray();
+        var applied =
+                members.stream().mapToLong(StatusResponse::getRaftAppliedIndex).summaryStatistics();
         return leader != 0
                 && members.stream().allMatch(member -> member.getLeader() == leader)
-                && applied[applied.length - 1] - applied[0] <= MAX_LAG_ENTRIES;
+                && applied.getMax() - applied.getMin() <= MAX_LAG_ENTRIES;
     }
 }

@@ -32,7 +32,7 @@ record Goal(Metric metric, double limit, boolean atLeast, boolean relative) {
     String text() {
         String value = relative
                 ? String.format(Locale.ROOT, "%.2f", limit).replaceAll("\\.?0+$", "") + "×"
-                : String.format(Locale.ROOT, "%,.0f %s", limit, metric.unit());
+                : String.format(Locale.ROOT, "%,.0f %s", limit, metric.unit);
         return (atLeast ? "≥ " : "≤ ") + value;
     }
 }

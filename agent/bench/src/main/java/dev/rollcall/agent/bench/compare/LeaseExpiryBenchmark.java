@@ -41,19 +41,15 @@ final class LeaseExpiryBenchmark implements Benchmark {
 
     private static void record(BenchmarkContext context, Row row, Product product, LeaseExpiryLoad.Result result) {
         LoadResult puts = result.puts();
-        row.add(product, Metric.TIME_MS, result.expiryNanos() / NANOS_PER_MS);
+        double expiryMs = result.expiryNanos() / NANOS_PER_MS;
+        row.add(product, Metric.TIME_MS, expiryMs);
         row.add(product, Metric.P99, puts.percentileMs(99));
         if (puts.failed() > 0) {
             row.errors.add(product + ", puts meanwhile: " + puts.errors());
         }
         context.log(
                 "%d node(s), %s, %-8s  all expired after %,.0f ms, puts meanwhile %,d, p99 %.2f ms",
-                context.nodes(),
-                NAME,
-                product,
-                result.expiryNanos() / NANOS_PER_MS,
-                puts.operations(),
-                puts.percentileMs(99));
+                context.nodes(), NAME, product, expiryMs, puts.operations(), puts.percentileMs(99));
     }
 
     private static void warmUp(BenchmarkContext context, ConnectionPool connections, LoadOptions options)

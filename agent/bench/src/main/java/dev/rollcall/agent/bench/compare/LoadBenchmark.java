@@ -31,23 +31,16 @@ final class LoadBenchmark {
     }
 
     void run() throws InterruptedException {
-        try (Cluster rollcall = context.cluster(context.rollcall());
-                Cluster etcd = context.cluster(context.etcd())) {
-            rollcall.start();
-            etcd.start();
-            BenchmarkContext.onBoth(0, rollcall, etcd, this::warmUp);
+        context.withBothClusters(both -> {
+            both.inTurn(0, this::warmUp);
             for (int round = 1; round <= context.options().rounds; round++) {
                 int number = round;
                 int turn = round;
                 for (Map.Entry<LoadCase, Row> load : rows.entrySet()) {
-                    BenchmarkContext.onBoth(
-                            turn++,
-                            rollcall,
-                            etcd,
-                            cluster -> measure(load.getKey(), load.getValue(), number, cluster));
+                    both.inTurn(turn++, cluster -> measure(load.getKey(), load.getValue(), number, cluster));
                 }
             }
-        }
+        });
     }
 
     private void measure(LoadCase load, Row to, int round, Cluster cluster) throws InterruptedException {
@@ -64,7 +57,7 @@ final class LoadBenchmark {
     }
 
     /** Runs a part of the benchmark. If it fails, restarts members that have ended, and returns the reason. */
-    private @Nullable String attempt(String what, Cluster cluster, BenchmarkContext.Step attempt)
+    private @Nullable String attempt(String what, Cluster cluster, BenchmarkContext.Step<Cluster> attempt)
             throws InterruptedException {
         try {
             attempt.run(cluster);
@@ -91,11 +84,8 @@ final class LoadBenchmark {
         for (LoadCase load : rows.keySet()) {
             int clients = Math.max(load.clients(), WARM_UP_CLIENTS);
             long total = Math.max(1, load.isWatch() ? (share + clients - 1) / clients : share);
-            warmUp(
-                    load,
-                    load.options(1, keys, WARM_UP_SEED).withClients(clients).withTotal(total),
-                    WARM_UP_CLIENTS,
-                    cluster);
+            LoadOptions options = load.options(1, keys, WARM_UP_SEED);
+            warmUp(load, options.withClients(clients).withTotal(total), WARM_UP_CLIENTS, cluster);
         }
         for (int round = 1; round <= WARM_UP_ROUNDS; round++) {
             for (LoadCase load : rows.keySet()) {
@@ -129,11 +119,15 @@ final class LoadBenchmark {
             throw new CommandException("round " + number + ", no operation succeeded: " + result.errors());
         }
         Product product = cluster.product();
+        double rate = result.throughput();
+        double p50 = result.percentileMs(50);
+        double p99 = result.percentileMs(99);
+        double p999 = result.percentileMs(99.9);
         double cpuUs = result.serverCpuUs() / result.operations();
-        to.add(product, Metric.THROUGHPUT, result.throughput());
-        to.add(product, Metric.P50, result.percentileMs(50));
-        to.add(product, Metric.P99, result.percentileMs(99));
-        to.add(product, Metric.P999, result.percentileMs(99.9));
+        to.add(product, Metric.THROUGHPUT, rate);
+        to.add(product, Metric.P50, p50);
+        to.add(product, Metric.P99, p99);
+        to.add(product, Metric.P999, p999);
         to.add(product, Metric.CPU, cpuUs);
         to.add(product, Metric.MEMORY, cluster.residentMb());
         String errors = result.failed() == 0 ? "" : ", " + result.failed() + " errors: " + result.errors();
@@ -143,16 +137,6 @@ final class LoadBenchmark {
         context.log(
                 "round %d, %d node(s), %s, %-8s  %,9.0f/s  p50 %.2f  p99 %.2f  p99.9 %.2f ms  CPU %.1f us"
                         + "  (client %.1f us)%s",
-                number,
-                cluster.size(),
-                name,
-                product,
-                result.throughput(),
-                result.percentileMs(50),
-                result.percentileMs(99),
-                result.percentileMs(99.9),
-                cpuUs,
-                result.clientCpuUs(),
-                errors);
+                number, cluster.size(), name, product, rate, p50, p99, p999, cpuUs, result.clientCpuUs(), errors);
     }
 }

@@ -6,7 +6,6 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -41,8 +40,7 @@ final class Machine {
                 System.getProperty("os.version"),
                 System.getProperty("java.version"),
                 lines("/proc/loadavg")
-                        .flatMap(line -> Arrays.stream(line.split(" ", -1)))
-                        .limit(3)
+                        .flatMap(line -> Stream.of(line.split(" ", -1)).limit(3))
                         .collect(Collectors.joining(" "))));
         lines.add("data in " + fileSystem(directory));
         for (Product product : products) {

@@ -12,24 +12,18 @@ enum Metric {
     MEMORY("memory", "MB", 0),
     TIME_MS("time", "ms", 1);
 
-    private final String title;
-    private final String unit;
+    /** Name in a list of goals. */
+    final String title;
+
+    /** Heading of the column. */
+    final String unit;
+
     private final int decimals;
 
     Metric(String title, String unit, int decimals) {
         this.title = title;
         this.unit = unit;
         this.decimals = decimals;
-    }
-
-    /** Name in a list of goals. */
-    String title() {
-        return title;
-    }
-
-    /** Heading of the column. */
-    String unit() {
-        return unit;
     }
 
     /** Formats a value; NaN is a dash. */

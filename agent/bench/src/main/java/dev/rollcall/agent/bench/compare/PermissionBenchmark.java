@@ -23,16 +23,10 @@ public final class PermissionBenchmark extends ServersCommand {
     private static final int IN_FLIGHT = 64;
     private static final int WARM_UP_ROUNDS = 3;
 
-    @Option(
-            names = "--rounds",
-            paramLabel = "N",
-            description = "measurements of each agent (default: ${DEFAULT-VALUE})")
+    @Option(names = "--rounds", paramLabel = "N", description = "measurements of each agent" + DEFAULT)
     private int rounds = 5;
 
-    @Option(
-            names = "--seconds",
-            paramLabel = "S",
-            description = "duration of a measurement (default: ${DEFAULT-VALUE})")
+    @Option(names = "--seconds", paramLabel = "S", description = "duration of a measurement" + DEFAULT)
     private int seconds = 4;
 
     @Override
@@ -47,22 +41,16 @@ public final class PermissionBenchmark extends ServersCommand {
             Path password = Files.writeString(
                     passwords.resolve(USER + ".password"), UUID.randomUUID().toString());
             List<String> user = List.of("--agent-user=" + USER, "--agent-password-file=" + password);
-            List<String> restricted = List.of(
-                    user.get(0),
-                    user.get(1),
-                    "--read-user=" + USER,
-                    "--read-password-file=" + password,
-                    "--require-read-permission");
+            List<String> restricted = new ArrayList<>(user);
+            restricted.addAll(
+                    List.of("--read-user=" + USER, "--read-password-file=" + password, "--require-read-permission"));
             agents.start(name -> name.equals("first") ? user : name.equals("second") ? restricted : List.of());
             command(agents, passwords, "auth", "grant-service", USER);
             command(agents, passwords, "auth", "init");
             String lookup = "/v1/services/" + USER + "?token=" + command(agents, passwords, "token", "create", USER);
             for (int i = 1; i <= INSTANCES; i++) {
-                agents.first()
-                        .put(
-                                "/v1/agent/service/register",
-                                "{\"Name\":\"%s\",\"ID\":\"i%d\",\"Address\":\"127.0.0.%d\",\"Port\":80}"
-                                        .formatted(USER, i, i));
+                String body = "{\"Name\":\"%s\",\"ID\":\"i%d\",\"Address\":\"127.0.0.%d\",\"Port\":80}";
+                agents.first().put("/v1/agent/service/register", body.formatted(USER, i, i));
             }
             agents.second().await(lookup, "127.0.0." + INSTANCES);
             addLine("| | With read permission | Open | Ratio |\n|---|---|---|---|");
@@ -106,9 +94,8 @@ public final class PermissionBenchmark extends ServersCommand {
 
     private static String command(Datacenter agents, Path passwords, String... words) {
         List<String> line = new ArrayList<>(List.of(words));
-        line.addAll(List.of(
-                "--directory=" + passwords,
-                "--endpoints=127.0.0.1:" + agents.server().httpPort()));
+        line.add("--directory=" + passwords);
+        line.add("--endpoints=127.0.0.1:" + agents.server().httpPort());
         return Product.output(line);
     }
 }

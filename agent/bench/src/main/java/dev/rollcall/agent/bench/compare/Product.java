@@ -7,9 +7,9 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * A server that takes part in a comparison.
@@ -60,9 +60,7 @@ record Product(String name, List<String> command) {
 
     /** The command with flags. */
     List<String> command(List<String> flags) {
-        List<String> all = new ArrayList<>(command);
-        all.addAll(flags);
-        return all;
+        return Stream.concat(command.stream(), flags.stream()).toList();
     }
 
     /** The command that starts a member. Its flags mean the same to both products, and only say where the member is. */

@@ -29,7 +29,6 @@ final class RegistrationBenchmark implements Benchmark {
     private static final int TIMEOUT_MS = 30_000;
     private static final String ID = "i-1";
     private static final int TTL_S = 60;
-    private static final double NANOS_PER_MS = 1e6;
 
     private int services;
 
@@ -40,19 +39,16 @@ final class RegistrationBenchmark implements Benchmark {
         Row watches = context.addRow("register at one member to visible in a watch at another", rounds, goals);
         Row lookups = context.addRow("register at one member to visible through another's lookup", rounds, goals);
         lookups.remarks.add("etcd has no lookup; its side is that of the watch");
-        try (Cluster rollcall = context.cluster(context.rollcall());
-                Cluster etcd = context.cluster(context.etcd())) {
-            rollcall.start();
-            etcd.start();
+        context.withBothClusters(both -> {
             int warmUp = (int) Math.max(1, Math.min(WARM_UP, context.options().warmUp));
-            BenchmarkContext.onBoth(0, rollcall, etcd, cluster -> {
+            both.inTurn(0, cluster -> {
                 register(cluster, false, warmUp);
                 if (cluster.product().isRollcall()) {
                     register(cluster, true, warmUp);
                 }
             });
             for (int round = 1; round <= rounds; round++) {
-                BenchmarkContext.onBoth(round, rollcall, etcd, cluster -> {
+                both.inTurn(round, cluster -> {
                     Percentiles watched = register(cluster, false, PER_ROUND);
                     add(context, cluster.product(), "a watch", watched, watches);
                     Percentiles lookedUp =
@@ -60,7 +56,7 @@ final class RegistrationBenchmark implements Benchmark {
                     add(context, cluster.product(), "a lookup", lookedUp, lookups);
                 });
             }
-        }
+        });
     }
 
     private static void add(BenchmarkContext context, Product product, String seenBy, Percentiles ms, Row row) {
@@ -78,22 +74,18 @@ final class RegistrationBenchmark implements Benchmark {
         GrpcChannel writer = cluster.connect((leader + 1) % cluster.size());
         int reader = (leader + cluster.size() - 1) % cluster.size();
         GrpcChannel watcher = cluster.connect(reader);
-        double[] ms = new double[count];
+        Endpoint endpoint = cluster.endpoints().get(reader);
         try {
-            for (int i = 0; i < count; i++) {
+            return Percentiles.of(count, () -> {
                 String service = "bench-" + services++;
-                ms[i] = (lookup
-                                ? untilLookup(cluster.endpoints().get(reader), writer, service)
-                                : untilWatch(watcher, writer, service))
-                        / NANOS_PER_MS;
-            }
+                return lookup ? untilLookup(endpoint, writer, service) : untilWatch(watcher, writer, service);
+            });
         } catch (IOException e) {
             throw new CommandException("a lookup of " + cluster.product() + " failed: " + e.getMessage());
         } finally {
             writer.close();
             watcher.close();
         }
-        return Percentiles.of(ms);
     }
 
     private static long untilWatch(GrpcChannel watcher, GrpcChannel writer, String service)

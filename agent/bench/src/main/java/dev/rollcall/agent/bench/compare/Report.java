@@ -51,10 +51,10 @@ record Report(CompareOptions options, List<String> environment, List<Row> rows, 
 
     /** The table of loads, with a column for each metric. The first line has the headings. */
     static List<List<String>> loads(List<Row> rows) {
-        List<List<String>> lines = new ArrayList<>();
-        lines.add(Stream.of(Stream.of("Nodes", "Load"), LOAD_METRICS.stream().map(Metric::unit), Stream.of("Goals"))
-                .flatMap(cells -> cells)
-                .toList());
+        List<String> head = new ArrayList<>(List.of("Nodes", "Load"));
+        LOAD_METRICS.forEach(metric -> head.add(metric.unit));
+        head.add("Goals");
+        List<List<String>> lines = new ArrayList<>(List.of(head));
         for (Row row : rows) {
             if (row.isLoad) {
                 List<String> line = new ArrayList<>(List.of(Integer.toString(row.nodes), row.what));
@@ -77,14 +77,10 @@ record Report(CompareOptions options, List<String> environment, List<Row> rows, 
             }
             for (Figure figure : row.figures()) {
                 Metric metric = figure.metric();
-                lines.add(List.of(
-                        nodes,
-                        row.what,
-                        metric.unit(),
-                        metric.format(figure.rollcall()),
-                        metric.format(figure.etcd()),
-                        figure.ratio(),
-                        row.outcomes(List.of(figure))));
+                String ours = metric.format(figure.rollcall());
+                String theirs = metric.format(figure.etcd());
+                String outcome = row.outcomes(List.of(figure));
+                lines.add(List.of(nodes, row.what, metric.unit, ours, theirs, figure.ratio(), outcome));
             }
             if (row.figures().isEmpty()) {
                 lines.add(List.of(nodes, row.what, "-", "-", "-", "-", row.outcomes(List.of())));
@@ -129,7 +125,7 @@ record Report(CompareOptions options, List<String> environment, List<Row> rows, 
         JsonArray figures = new JsonArray();
         for (Figure figure : row.figures()) {
             figures.add(new JsonObject()
-                    .put("unit", figure.metric().unit())
+                    .put("unit", figure.metric().unit)
                     .put("rollcall", number(figure.rollcall()))
                     .put("etcd", number(figure.etcd()))
                     .put("ratio", number(figure.rollcall() / figure.etcd())));

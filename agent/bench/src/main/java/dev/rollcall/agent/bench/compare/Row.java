@@ -70,22 +70,21 @@ final class Row {
 
     /** The medians of the metrics that have values. */
     List<Figure> figures() {
-        return Stream.of(Metric.values())
-                .filter(metric -> rollcall.containsKey(metric) || etcd.containsKey(metric))
-                .map(metric -> new Figure(
-                        metric,
-                        Figure.median(rollcall.getOrDefault(metric, List.of())),
-                        Figure.median(etcd.getOrDefault(metric, List.of()))))
-                .toList();
+        return Stream.of(Metric.values()).filter(this::has).map(this::figure).toList();
+    }
+
+    private boolean has(Metric metric) {
+        return rollcall.containsKey(metric) || etcd.containsKey(metric);
+    }
+
+    private Figure figure(Metric metric) {
+        double ours = Figure.median(rollcall.getOrDefault(metric, List.of()));
+        return new Figure(metric, ours, Figure.median(etcd.getOrDefault(metric, List.of())));
     }
 
     /** The formatted figure of a metric, or a dash. */
     String cell(Metric metric) {
-        return figures().stream()
-                .filter(figure -> figure.metric() == metric)
-                .map(Figure::text)
-                .findFirst()
-                .orElse("-");
+        return has(metric) ? figure(metric).text() : "-";
     }
 
     /** The goals of some figures, each with its outcome; the failure if the benchmark failed. */
@@ -97,7 +96,7 @@ final class Row {
         for (Goal goal : goals) {
             for (Figure figure : of) {
                 if (figure.metric() == goal.metric()) {
-                    outcomes.add((of.size() > 1 ? goal.metric().title() + " " : "")
+                    outcomes.add((of.size() > 1 ? goal.metric().title + " " : "")
                             + goal.text()
                             + (goal.isReached(figure) ? " reached" : " short"));
                 }

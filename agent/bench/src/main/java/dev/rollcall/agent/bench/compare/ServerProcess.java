@@ -30,10 +30,7 @@ final class ServerProcess implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
         // Settings in the environment of this process are for other agents and members.
-        builder.environment()
-                .keySet()
-                .removeIf(key ->
-                        key.startsWith("ETCD_") || (key.startsWith("ROLLCALL_") && !key.equals("ROLLCALL_JAVA_OPTS")));
+        builder.environment().keySet().removeIf(key -> key.matches("ETCD_.*|ROLLCALL_(?!JAVA_OPTS$).*"));
         try {
             process = builder.start();
         } catch (IOException e) {
@@ -125,10 +122,8 @@ final class ServerProcess implements AutoCloseable {
     @Override
     public void close() {
         if (process != null) {
-            process.destroyForcibly()
-                    .onExit()
-                    .orTimeout(EXIT_TIMEOUT_S, TimeUnit.SECONDS)
-                    .join();
+            kill();
+            process.onExit().orTimeout(EXIT_TIMEOUT_S, TimeUnit.SECONDS).join();
         }
     }
 }

@@ -15,6 +15,9 @@ import picocli.CommandLine.Option;
 /** A command that starts the servers that it measures. */
 @Command
 abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
+    /** Ends the description of an option. */
+    static final String DEFAULT = " (default: ${DEFAULT-VALUE})";
+
     /** Exit code of a process that SIGINT ended. */
     private static final int INTERRUPTED = 130;
 
@@ -72,9 +75,11 @@ abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
         err().println(step);
     }
 
-    /** Adds a line to the result, which is printed only if the whole benchmark succeeds. */
-    final void addLine(String format, Object... values) {
-        result.append(String.format(Locale.ROOT, format, values)).append('\n');
+    /** Adds a line to the result, which is printed only if the whole benchmark succeeds. Returns the line. */
+    final String addLine(String format, Object... values) {
+        String line = String.format(Locale.ROOT, format, values);
+        result.append(line).append('\n');
+        return line;
     }
 
     /** Searches the directory of this program's jar and those above. */

@@ -23,13 +23,10 @@ public final class SidecarBenchmark extends ServersCommand {
 
     private final List<Agent> agents = new ArrayList<>();
 
-    @Option(names = "--instances", paramLabel = "N", description = "size of the registry (default: ${DEFAULT-VALUE})")
+    @Option(names = "--instances", paramLabel = "N", description = "size of the registry" + DEFAULT)
     private int instances = 200_000;
 
-    @Option(
-            names = "--seconds",
-            paramLabel = "N",
-            description = "lookups before each measurement (default: ${DEFAULT-VALUE})")
+    @Option(names = "--seconds", paramLabel = "N", description = "lookups before each measurement" + DEFAULT)
     private int seconds = 60;
 
     @Override

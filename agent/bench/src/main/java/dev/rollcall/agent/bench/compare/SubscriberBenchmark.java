@@ -5,7 +5,6 @@ import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.registry.model.Instance;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
@@ -19,7 +18,6 @@ final class SubscriberBenchmark {
     /** Longer than the time in which an agent joins several changes of a service. */
     private static final long PAUSE_MS = 100;
 
-    private static final double NANOS_PER_MS = 1e6;
     private static final String WATCHED = "watched";
 
     private final Cluster agent;
@@ -53,10 +51,13 @@ final class SubscriberBenchmark {
             double heap = liveHeapBytes();
             try (Subscribers all = new Subscribers(endpoint, WATCHED, kind, subscribers)) {
                 measure(writer, all, WARM_UP);
-                Result result = measure(writer, all, changes);
-                String row = row(subscribers + " " + kind.text, subscribers, result, liveHeapBytes() - heap);
-                command.log(row);
-                command.addLine("%s", row);
+                double beforeUs = agent.cpuUs();
+                Percentiles ms = measure(writer, all, changes);
+                double cpuUs = (agent.cpuUs() - beforeUs) / changes;
+                double heapKib = (liveHeapBytes() - heap) / subscribers / 1_024;
+                command.log(command.addLine(
+                        "| %d %s | %.1f | %.1f | %.2f | %.1f | %.1f |",
+                        subscribers, kind.text, ms.p50(), ms.p99(), cpuUs / 1_000, cpuUs / subscribers, heapKib));
             }
         }
         command.log("changes of a service without subscribers");
@@ -76,33 +77,15 @@ final class SubscriberBenchmark {
         command.addLine("%nHeap in use per instance: %.0f bytes", perInstance);
     }
 
-    private static String row(String name, int subscribers, Result result, double heapBytes) {
-        return String.format(
-                Locale.ROOT,
-                "| %s | %.1f | %.1f | %.2f | %.1f | %.1f |",
-                name,
-                result.ms().p50(),
-                result.ms().p99(),
-                result.cpuUs() / 1_000,
-                result.cpuUs() / subscribers,
-                heapBytes / subscribers / 1_024);
-    }
-
-    /** @param cpuUs processor time per change */
-    private record Result(Percentiles ms, double cpuUs) {}
-
-    private Result measure(GrpcChannel writer, Subscribers all, int changes) throws InterruptedException {
-        double[] ms = new double[changes];
-        double cpuUs = agent.cpuUs();
-        for (int i = 0; i < changes; i++) {
+    private Percentiles measure(GrpcChannel writer, Subscribers all, int changes) throws InterruptedException {
+        return Percentiles.of(changes, () -> {
             all.expect(++change);
             long startNanos = System.nanoTime();
             InstanceRecords.change(writer, WATCHED, change);
-            ms[i] = (all.awaitLast() - startNanos) / NANOS_PER_MS;
+            long nanos = all.awaitLast() - startNanos;
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
-        }
-        double usedUs = agent.cpuUs() - cpuUs;
-        return new Result(Percentiles.of(ms), usedUs / changes);
+            return nanos;
+        });
     }
 
     private static Instance.Builder instance(int number) {

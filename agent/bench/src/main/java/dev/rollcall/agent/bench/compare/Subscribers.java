@@ -17,7 +17,6 @@ import io.vertx.core.VertxOptions;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
-import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.PoolOptions;
@@ -33,7 +32,6 @@ import org.jspecify.annotations.Nullable;
  * instance has in its zone and its metadata.
  */
 final class Subscribers implements AutoCloseable {
-    private static final String NUMBER = InstanceRecords.CHANGE;
     private static final String ADS =
             "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources";
     private static final String ASSIGNMENT = "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment";
@@ -201,8 +199,7 @@ final class Subscribers implements AutoCloseable {
 
         private Future<HttpClientResponse> get(String uri, String accept) {
             return http.request(HttpMethod.GET, uri)
-                    .map(request -> request.putHeader("Accept", accept))
-                    .compose(HttpClientRequest::send)
+                    .compose(request -> request.putHeader("Accept", accept).send())
                     .compose(response -> response.statusCode() == 200
                             ? Future.succeededFuture(response)
                             : Future.failedFuture("status " + response.statusCode()));
@@ -210,11 +207,11 @@ final class Subscribers implements AutoCloseable {
 
         private void received(Buffer content) {
             String text = content.toString(StandardCharsets.ISO_8859_1);
-            int start = text.indexOf(NUMBER);
+            int start = text.indexOf(InstanceRecords.CHANGE);
             if (start < 0) {
                 return;
             }
-            start += NUMBER.length();
+            start += InstanceRecords.CHANGE.length();
             int number = Integer.parseInt(text, start, text.indexOf('x', start), 10);
             Expected now = expected;
             if (received < 0) {

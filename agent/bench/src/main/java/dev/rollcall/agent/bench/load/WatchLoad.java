@@ -1,7 +1,6 @@
 package dev.rollcall.agent.bench.load;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.storage.api.Event;
@@ -80,11 +79,8 @@ public final class WatchLoad implements Load {
 
         StampedPuts(byte[] key, int valueSizeBytes) {
             byte[] value = new byte[Math.max(Long.BYTES, valueSizeBytes)];
-            message = PutRequest.newBuilder()
-                    .setKey(UnsafeByteOperations.unsafeWrap(key))
-                    .setValue(UnsafeByteOperations.unsafeWrap(value))
-                    .build()
-                    .toByteArray();
+            PutRequest.Builder put = PutRequest.newBuilder().setKey(ByteString.copyFrom(key));
+            message = put.setValue(ByteString.copyFrom(value)).build().toByteArray();
             valueOffset = message.length - value.length;
         }
 
