@@ -89,9 +89,8 @@ record ForwardingInterceptor(Vertx vertx, RollcallResolver resolver, boolean ret
             request.setBody(null);
             discardBody(request.proxiedRequest());
         }
-        context.set(
-                ATTEMPTS_KEY,
-                new Attempts(ServiceAddress.of(name), !hasBody && IDEMPOTENT.contains(request.getMethod())));
+        boolean idempotent = !hasBody && IDEMPOTENT.contains(request.getMethod());
+        context.set(ATTEMPTS_KEY, new Attempts(ServiceAddress.of(name), idempotent));
         return send(context);
     }
 
@@ -147,10 +146,8 @@ record ForwardingInterceptor(Vertx vertx, RollcallResolver resolver, boolean ret
         }
         HopByHopHeaders.remove(response.headers());
         Body body = response.getBody();
-        response.setBody(Body.body(
-                new InstanceBody(body.stream(), cause -> responseTruncated(context, cause)),
-                body.length(),
-                body.mediaType()));
+        InstanceBody stream = new InstanceBody(body.stream(), cause -> responseTruncated(context, cause));
+        response.setBody(Body.body(stream, body.length(), body.mediaType()));
         return response;
     }
 

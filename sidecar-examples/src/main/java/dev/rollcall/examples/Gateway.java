@@ -57,28 +57,22 @@ public final class Gateway {
     }
 
     public static void main(String[] args) throws TimeoutException {
-        Flags flags = Flags.parse(
-                List.of(args),
-                Set.of("agents", "host", "port", "services", "retries", "zone", "cache-directory"),
-                Set.of());
+        Set<String> names = Set.of("agents", "host", "port", "services", "retries", "zone", "cache-directory");
+        Flags flags = Flags.parse(List.of(args), names, Set.of());
         RollcallOptions agents =
                 RollcallOptions.of(flags.text("agents").split(",")).withZone(flags.text("zone", ""));
         if (flags.has("cache-directory")) {
             agents = agents.withCacheDirectory(Path.of(flags.text("cache-directory")));
         }
         // Read the hosts file again every second, because it changes while a container runs.
-        Vertx vertx = Vertx.vertx(
-                new VertxOptions().setAddressResolverOptions(new AddressResolverOptions().setHostsRefreshPeriod((int)
-                                TimeUnit.SECONDS.toNanos(1))));
-        HttpServer server = start(
-                vertx,
-                agents,
-                Arrays.stream(flags.text("services", "").split(","))
-                        .filter(name -> !name.isBlank())
-                        .toList(),
-                flags.text("host", LOOPBACK),
-                flags.number("port", 8000),
-                flags.text("retries", "on").equals("on"));
+        var hosts = new AddressResolverOptions().setHostsRefreshPeriod((int) TimeUnit.SECONDS.toNanos(1));
+        Vertx vertx = Vertx.vertx(new VertxOptions().setAddressResolverOptions(hosts));
+        List<String> services = Arrays.stream(flags.text("services", "").split(","))
+                .filter(name -> !name.isBlank())
+                .toList();
+        boolean retries = flags.text("retries", "on").equals("on");
+        HttpServer server =
+                start(vertx, agents, services, flags.text("host", LOOPBACK), flags.number("port", 8000), retries);
         ShutdownHook.install(server);
         System.out.println("gateway is listening on port " + server.actualPort());
     }

@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 /** A process started by the demo, with its output in a log file. */
 final class ChildProcess {
 
-    private final String name;
-    private final Path log;
+    final String name;
+    final Path log;
     private final Process process;
     private volatile boolean paused;
 
@@ -29,14 +29,6 @@ final class ChildProcess {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot start " + name, e);
         }
-    }
-
-    String name() {
-        return name;
-    }
-
-    Path log() {
-        return log;
     }
 
     /** Returns the lines that the process has printed. */

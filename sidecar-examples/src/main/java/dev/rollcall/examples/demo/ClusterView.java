@@ -31,13 +31,14 @@ record ClusterView(DemoCluster cast, DemoHttpClient api, StepRunner steps) {
     /** Whether all running agents list the instances of these sidecars with this status. */
     boolean statusIsEverywhere(List<Sidecar> sidecars, String status) {
         return cast.all().stream().filter(Sidecar::isAgentRunning).allMatch(agent -> {
-            Map<String, Registration> all = api.registrations(agent.clientPort(), DemoCluster.SERVICES);
-            return all != null
-                    && sidecars.stream()
-                            .map(sidecar -> all.get(sidecar.instance()))
-                            .allMatch(registration -> registration != null
-                                    && registration.status().equals(status));
+            Map<String, Registration> all = api.registrations(agent.clientPort());
+            return all != null && sidecars.stream().allMatch(sidecar -> hasStatus(all, sidecar, status));
         });
+    }
+
+    static boolean hasStatus(Map<String, Registration> all, Sidecar sidecar, String status) {
+        Registration registration = all.get(sidecar.instance());
+        return registration != null && registration.status().equals(status);
     }
 
     /** Returns the leader if exactly {@code voters} voters are running, connected to each other and agree on it. */
@@ -76,10 +77,8 @@ record ClusterView(DemoCluster cast, DemoHttpClient api, StepRunner steps) {
     }
 
     private @Nullable Map<String, Registration> registrations() {
-        return liveVoters().stream()
-                .findFirst()
-                .map(voter -> api.registrations(voter.clientPort(), DemoCluster.SERVICES))
-                .orElse(null);
+        List<Sidecar> alive = liveVoters();
+        return alive.isEmpty() ? null : api.registrations(alive.get(0).clientPort());
     }
 
     private List<Sidecar> liveVoters() {

@@ -6,6 +6,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.json.DecodeException;
+import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,9 +58,8 @@ public final class Demo {
     private Demo(Settings settings, Path rollcallJar) throws IOException {
         this.settings = settings;
         this.children = new DemoProcesses(rollcallJar);
-        this.vertx = Vertx.vertx(new VertxOptions()
-                .setFileSystemOptions(
-                        new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
+        var noFiles = new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false);
+        this.vertx = Vertx.vertx(new VertxOptions().setFileSystemOptions(noFiles));
         this.cast = new DemoCluster(vertx, children, settings);
     }
 
@@ -106,7 +106,7 @@ public final class Demo {
 
     /** Runs all steps. Returns whether they succeeded. */
     private boolean run() {
-        screen.print("Logs and data: " + children.directory());
+        screen.print("Logs and data: " + children.directory);
         StepRunner steps = new StepRunner(screen);
         DemoScenario story = new DemoScenario(cast, api, new ClusterView(cast, api, steps), steps, screen);
         try {
@@ -123,11 +123,8 @@ public final class Demo {
             story.killLeader();
             story.loseAgents();
             // Stands for a database.
-            story.external(vertx.createNetServer()
-                    .connectHandler(NetSocket::close)
-                    .listen(0, "127.0.0.1")
-                    .await()
-                    .actualPort());
+            NetServer database = vertx.createNetServer().connectHandler(NetSocket::close);
+            story.external(database.listen(0, "127.0.0.1").await().actualPort());
             story.drainFromAnotherAgent();
             story.canary();
             story.history();
@@ -139,13 +136,11 @@ public final class Demo {
             screen.print("FAILED: " + failure.getMessage());
             screen.print("Requests, retries off: " + cast.withoutRetries);
             screen.print("Requests, retries on:  " + cast.withRetries);
-            screen.print("Logs are kept in " + children.directory());
+            screen.print("Logs are kept in " + children.directory);
             return false;
         }
-        screen.print(
-                steps.lateSteps() == 0
-                        ? "All steps succeeded."
-                        : "All steps succeeded, " + steps.lateSteps() + " of them LATE.");
+        int late = steps.lateSteps();
+        screen.print(late == 0 ? "All steps succeeded." : "All steps succeeded, " + late + " of them LATE.");
         if (!settings.check) {
             screen.print("Try:  ./rollcall instances --filter 'status == passing and service != orders' --endpoints "
                     + cast.voterAddresses());
@@ -156,7 +151,7 @@ public final class Demo {
     }
 
     private void showTables() {
-        long everyMs = screen.terminal() ? TERMINAL_TABLE_MS : PLAIN_TABLE_MS;
+        long everyMs = screen.terminal ? TERMINAL_TABLE_MS : PLAIN_TABLE_MS;
         StatusTable board = new StatusTable(cast, api);
         while (!stopping) {
             List<String> lines = board.lines();
@@ -186,10 +181,10 @@ public final class Demo {
         try {
             children.killAll();
             if (!keepFiles) {
-                PrivateFiles.deleteTree(children.directory());
+                PrivateFiles.deleteTree(children.directory);
             }
         } catch (IOException e) {
-            System.err.println("cannot delete " + children.directory() + ": " + e.getMessage());
+            System.err.println("cannot delete " + children.directory + ": " + e.getMessage());
         }
     }
 }

@@ -52,9 +52,9 @@ final class DemoHttpClient {
 
     /** Returns all instances of the services by id, in any status; null if the agent does not respond. */
     @Nullable
-    Map<String, Registration> registrations(int port, List<String> services) {
+    Map<String, Registration> registrations(int port) {
         Map<String, Registration> all = new TreeMap<>();
-        for (String service : services) {
+        for (String service : DemoCluster.SERVICES) {
             JsonObject response = getObject(port, "/v1/services/" + service + "?all=true");
             if (response == null) {
                 return null;

@@ -23,7 +23,9 @@ final class DemoProcesses {
     private static final List<String> SMALL_JVM =
             List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xmx128m");
 
-    private final Path directory;
+    /** Holds logs and data. */
+    final Path directory;
+
     private final Path rollcallJar;
     private final List<ChildProcess> started = new CopyOnWriteArrayList<>();
     private boolean stopped;
@@ -35,11 +37,6 @@ final class DemoProcesses {
     DemoProcesses(Path rollcallJar) throws IOException {
         this.rollcallJar = rollcallJar;
         this.directory = Files.createTempDirectory("rollcall-demo-").toAbsolutePath();
-    }
-
-    /** Returns the directory with logs and data. */
-    Path directory() {
-        return directory;
     }
 
     /** Starts {@code rollcall} with these arguments. */
@@ -54,7 +51,7 @@ final class DemoProcesses {
 
     /** Returns the process that was last started with this name. */
     Optional<ChildProcess> last(String name) {
-        return started.stream().filter(child -> child.name().equals(name)).reduce((earlier, later) -> later);
+        return started.stream().filter(child -> child.name.equals(name)).reduce((earlier, later) -> later);
     }
 
     /** Kills all processes. */

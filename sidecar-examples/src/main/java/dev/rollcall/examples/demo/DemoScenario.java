@@ -10,7 +10,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** The steps of the demo and the state expected after each, as reported by agents, gateways and clients. */
 record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, StepRunner steps, Terminal screen) {
@@ -54,11 +53,9 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
                     .allMatch(sidecar -> view.endpointsAre(sidecar, "orders", "orders-1", "orders-2", "orders-3")
                             && view.endpointsAre(sidecar, "payments", "payments-1", "payments-2"));
         });
-        steps.await(
-                "both gateways are ready",
-                start,
-                CLUSTER_START_LIMIT,
-                () -> cast.gateways.stream().allMatch(gateway -> api.get(gateway.port, "/_ready") != null));
+        BooleanSupplier ready =
+                () -> cast.gateways.stream().allMatch(gateway -> api.get(gateway.port, "/_ready") != null);
+        steps.await("both gateways are ready", start, CLUSTER_START_LIMIT, ready);
         cast.gateways.forEach(gateway -> gateway.rate(DEFAULT_RATE));
         steps.await(
                 "every instance responds through both gateways",
@@ -72,11 +69,8 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
         awaitVoters();
         long start = System.nanoTime();
         cast.laterSidecar.start(cast);
-        steps.await(
-                "orders-4 responds through both gateways",
-                start,
-                NEW_INSTANCE_LIMIT,
-                () -> respondsThroughBoth(cast.laterSidecar));
+        BooleanSupplier responds = () -> respondsThroughBoth(cast.laterSidecar);
+        steps.await("orders-4 responds through both gateways", start, NEW_INSTANCE_LIMIT, responds);
     }
 
     /** (b) Drains an instance and stops it; no request fails. */
@@ -91,11 +85,8 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
         long start = System.nanoTime();
         CompletableFuture<Integer> drained = api.drain(leaving.clientPort());
         awaitOrders("no agent and no gateway has orders-4 in its list", "orders-1", "orders-2", "orders-3");
-        steps.await(
-                "the agent reports that orders-4 is drained",
-                start,
-                DemoCluster.DRAIN_DELAY.plus(LIST_UPDATE_LIMIT),
-                drained::isDone);
+        Duration limit = DemoCluster.DRAIN_DELAY.plus(LIST_UPDATE_LIMIT);
+        steps.await("the agent reports that orders-4 is drained", start, limit, drained::isDone);
         steps.require(drained.join() == 200, "the drain request returned status " + drained.join());
         stop(leaving);
 
@@ -132,14 +123,14 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
                 + " keeps running.");
         Map<String, Registration> otherRegistrations = view.otherRegistrations(victim);
         newPhases();
+        int survivors = cast.voters.size() - 1;
         long expiry = leaseEnd(victim, "the leader's agent");
         victim.agent().kill();
         steps.await(
                 "the other voters have elected a new leader",
                 ELECTION_LIMIT,
                 () -> view.registered(
-                        otherRegistrations,
-                        all -> view.leader(cast.voters.size() - 1).isPresent()));
+                        otherRegistrations, all -> view.leader(survivors).isPresent()));
         awaitExpiry(victim, otherRegistrations, expiry);
 
         long restarted = System.nanoTime();
@@ -158,11 +149,9 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
         newPhases();
         long paused = System.nanoTime();
         lost.forEach(sidecar -> sidecar.agent().pause());
-        steps.await(
-                "their leases have expired; every other agent keeps them as suspect",
-                paused,
-                cast.ttl.plus(EXPIRY_GRACE),
-                () -> view.statusIsEverywhere(lost, "suspect"));
+        BooleanSupplier suspect = () -> view.statusIsEverywhere(lost, "suspect");
+        Duration limit = cast.ttl.plus(EXPIRY_GRACE);
+        steps.await("their leases have expired; every other agent keeps them as suspect", paused, limit, suspect);
         List<BooleanSupplier> responses = lost.stream().map(this::respondsAgain).toList();
         steps.await(
                 "both instances still respond through both gateways",
@@ -172,11 +161,8 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
         screen.print("    Resuming both agents.");
         long resumed = System.nanoTime();
         lost.forEach(sidecar -> sidecar.agent().resume());
-        steps.await(
-                "every agent lists them as passing again",
-                resumed,
-                AGENT_RETURN_LIMIT,
-                () -> view.statusIsEverywhere(lost, "passing"));
+        BooleanSupplier passing = () -> view.statusIsEverywhere(lost, "passing");
+        steps.await("every agent lists them as passing again", resumed, AGENT_RETURN_LIMIT, passing);
         endPhases(false);
     }
 
@@ -275,9 +261,8 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
                 DemoCluster.DRAIN_DELAY.plus(TOLERANCE),
                 () -> !leaving.agent().isAlive()
                         && view.registered(Map.of(), all -> !all.containsKey(leaving.instance())));
-        steps.require(
-                leaving.agent().exitCode() == 0,
-                "the agent's exit code is " + leaving.agent().exitCode());
+        int exitCode = leaving.agent().exitCode();
+        steps.require(exitCode == 0, "the agent's exit code is " + exitCode);
     }
 
     /**
@@ -290,9 +275,8 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
                 cast.ttl.plus(EXPIRY_GRACE),
                 () -> view.registered(otherRegistrations, all -> {
                     boolean gone = !all.containsKey(victim.instance());
-                    steps.require(
-                            !gone || System.nanoTime() >= notBefore,
-                            victim.instance() + " was deregistered before its lease expired");
+                    boolean early = gone && System.nanoTime() < notBefore;
+                    steps.require(!early, victim.instance() + " was deregistered before its lease expired");
                     return gone;
                 }));
     }
@@ -310,7 +294,7 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
                 victim.instance() + " is registered again",
                 restartedNanos,
                 AGENT_RESTART_LIMIT,
-                () -> view.registered(otherRegistrations, all -> isPassing(all.get(victim.instance()))));
+                () -> view.registered(otherRegistrations, all -> ClusterView.hasStatus(all, victim, "passing")));
     }
 
     private void awaitOrders(String what, String... instances) {
@@ -324,13 +308,9 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
                 () -> view.leader(cast.voters.size()).isPresent());
     }
 
-    private static boolean isPassing(@Nullable Registration registration) {
-        return registration != null && registration.status().equals("passing");
-    }
-
     private void requireAlive(Sidecar sidecar) {
         for (ChildProcess process : List.of(sidecar.agent(), sidecar.app())) {
-            steps.require(process.isAlive(), process.name() + " has exited; see " + process.log());
+            steps.require(process.isAlive(), process.name + " has exited; see " + process.log);
         }
     }
 

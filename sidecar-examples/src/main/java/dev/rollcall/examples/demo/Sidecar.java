@@ -77,7 +77,7 @@ record Sidecar(
                 "--drain-delay=" + DemoCluster.DRAIN_DELAY.toSeconds() + "s"));
         if (isVoter()) {
             arguments.addAll(List.of(
-                    "--data-dir", children.directory().resolve(agentName).toString(),
+                    "--data-dir", children.directory.resolve(agentName).toString(),
                     "--listen-peer-urls", peerUrl(),
                     "--initial-advertise-peer-urls", peerUrl(),
                     "--initial-cluster", cluster.initialCluster(),

@@ -2,6 +2,7 @@ package dev.rollcall.examples.demo;
 
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -19,31 +20,24 @@ record StatusTable(DemoCluster cast, DemoHttpClient api) {
         addAgents(lines);
         lines.add("");
         lines.add(row("INSTANCE", "STATUS", "TTL LEFT", "RESPONSES", "FAILED"));
-        JsonObject statsWithoutRetries = api.getObject(cast.withoutRetries.port, "/_stats");
-        JsonObject statsWithRetries = api.getObject(cast.withRetries.port, "/_stats");
-        addInstances(
-                lines,
-                Stream.of(statsWithoutRetries, statsWithRetries)
-                        .filter(Objects::nonNull)
-                        .toList());
+        JsonObject off = api.getObject(cast.withoutRetries.port, "/_stats");
+        JsonObject on = api.getObject(cast.withRetries.port, "/_stats");
+        addInstances(lines, Stream.of(off, on).filter(Objects::nonNull).toList());
         lines.add("");
-        lines.add(gateway("retries off", statsWithoutRetries));
-        lines.add(gateway("retries on", statsWithRetries));
+        lines.add(gateway("retries off", off));
+        lines.add(gateway("retries on", on));
         return lines;
     }
 
     private void addAgents(List<String> lines) {
-        List<DemoHttpClient.Member> members = List.of();
+        Map<String, DemoHttpClient.Member> members = new HashMap<>();
         for (Sidecar voter : cast.voters) {
             if (members.isEmpty() && voter.isAgentRunning()) {
-                members = api.members(voter.clientPort());
+                api.members(voter.clientPort()).forEach(member -> members.put(member.name(), member));
             }
         }
         for (Sidecar sidecar : cast.all()) {
-            DemoHttpClient.Member member = members.stream()
-                    .filter(m -> m.name().equals(sidecar.agentName()))
-                    .findFirst()
-                    .orElse(null);
+            DemoHttpClient.Member member = members.get(sidecar.agentName());
             String role = sidecar.isVoter() ? "voter" : "client";
             String term = "-";
             if (!sidecar.isAgentRunning()) {
@@ -60,7 +54,7 @@ record StatusTable(DemoCluster cast, DemoHttpClient api) {
         Map<String, DemoHttpClient.Registration> registrations = null;
         for (Sidecar sidecar : cast.all()) {
             if (registrations == null && sidecar.isAgentRunning()) {
-                registrations = api.registrations(sidecar.clientPort(), DemoCluster.SERVICES);
+                registrations = api.registrations(sidecar.clientPort());
             }
         }
         for (Sidecar sidecar : cast.all()) {

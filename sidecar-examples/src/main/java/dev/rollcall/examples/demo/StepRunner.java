@@ -58,13 +58,8 @@ final class StepRunner {
         if (!inTime) {
             lateSteps++;
         }
-        screen.print(String.format(
-                Locale.ROOT,
-                "  %-4s %7s of %6s  %s",
-                inTime ? "ok" : "LATE",
-                seconds(elapsedNanos),
-                seconds(limit.toNanos()),
-                what));
+        String times = "%7s of %6s".formatted(seconds(elapsedNanos), seconds(limit.toNanos()));
+        screen.print((inTime ? "  ok   " : "  LATE ") + times + "  " + what);
     }
 
     /** Prints a condition that was checked. */

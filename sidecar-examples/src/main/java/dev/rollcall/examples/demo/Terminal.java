@@ -12,18 +12,14 @@ import java.util.List;
  */
 final class Terminal {
 
+    /** Whether the table is updated in place. */
+    final boolean terminal = isTerminal();
+
     private final PrintStream out;
-    private final boolean terminal;
     private List<String> table = List.of();
 
     Terminal(PrintStream out) {
         this.out = out;
-        this.terminal = isTerminal();
-    }
-
-    /** Whether the table is updated in place. */
-    boolean terminal() {
-        return terminal;
     }
 
     /** Prints a line. */

@@ -103,16 +103,12 @@ final class RollcallNameResolver extends NameResolver {
         listener.onResult2(ResolutionResult.newBuilder()
                 .setAddressesOrError(StatusOr.fromValue(endpoints.addresses))
                 .build());
-        watcher = etcd.getWatchClient()
-                .watch(
-                        prefix,
-                        WatchOption.builder()
-                                .isPrefix(true)
-                                .withRevision(endpoints.response.getHeader().getRevision() + 1)
-                                .build(),
-                        Watch.listener(
-                                change -> context.execute(this::read),
-                                failure -> context.execute(() -> retry(failure))));
+        long next = endpoints.response.getHeader().getRevision() + 1;
+        WatchOption fromNext =
+                WatchOption.builder().isPrefix(true).withRevision(next).build();
+        Watch.Listener changes =
+                Watch.listener(change -> context.execute(this::read), failure -> context.execute(() -> retry(failure)));
+        watcher = etcd.getWatchClient().watch(prefix, fromNext, changes);
     }
 
     private void retry(Throwable failure) {
