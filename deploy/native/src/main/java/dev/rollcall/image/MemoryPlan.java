@@ -43,12 +43,8 @@ record MemoryPlan(long minHeap, long maxHeap, long minYoung, long maxYoung, long
         long minYoung = Math.min(maxYoung, options.size(JavaOptions.YOUNG, (role == Role.COMMAND ? 8 : 1) * MIB));
         // The page caches of SQLite take a fifth of the size of the heap.
         long direct = Math.max(12 * MIB, Math.min(heap, free - heap - (voter ? heap / 5 : 0)));
+        boolean frugal = !voter || memory < 1_024 * MIB;
         return new MemoryPlan(
-                Math.min(minHeap, heap),
-                heap,
-                minYoung,
-                maxYoung,
-                options.size(JavaOptions.DIRECT, direct),
-                !voter || memory < 1_024 * MIB);
+                Math.min(minHeap, heap), heap, minYoung, maxYoung, options.size(JavaOptions.DIRECT, direct), frugal);
     }
 }
