@@ -120,7 +120,6 @@ final class BackupDirectory {
     }
 
     private static void copy(StateSnapshots.Snapshot snapshot, AtomicFile out) throws IOException {
-
         MessageDigest sha = Sha256.create();
         for (long at = 0; at < snapshot.sizeBytes(); at += PIECE_BYTES) {
             byte[] piece = snapshot.read(at, (int) Math.min(PIECE_BYTES, snapshot.sizeBytes() - at));

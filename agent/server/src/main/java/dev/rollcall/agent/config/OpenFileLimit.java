@@ -37,13 +37,12 @@ public record OpenFileLimit(long files, long reserved) {
      * @param checks number of health checks that the agent runs
      */
     public static OpenFileLimit ofThisProcess(ConfiguredRole role, int checks) {
-        long files = Long.MAX_VALUE;
         try {
-            files = parse(Files.readString(LIMITS));
+            return of(parse(Files.readString(LIMITS)), role, checks);
         } catch (IOException notLinux) {
             // Without /proc only the heap limits the connections.
+            return of(Long.MAX_VALUE, role, checks);
         }
-        return of(files, role, checks);
     }
 
     static OpenFileLimit of(long files, ConfiguredRole role, int checks) {

@@ -92,10 +92,8 @@ public final class StoreGuard implements Admission {
     }
 
     private boolean coversJoin(StoreView view) {
-        return Stream.concat(
-                        Stream.of(view.endpoint()), view.members().stream().flatMap(MemberDiscovery::clientEndpoints))
-                .toList()
-                .containsAll(join);
+        Stream<Endpoint> members = view.members().stream().flatMap(MemberDiscovery::clientEndpoints);
+        return Stream.concat(Stream.of(view.endpoint()), members).toList().containsAll(join);
     }
 
     /**

@@ -115,8 +115,7 @@ final class LogWriter {
     private void run() {
         while (true) {
             byte[] line = next();
-            boolean written = write(line);
-            long unreported = finish(line, written);
+            long unreported = finish(line, write(line));
             if (unreported > 0) {
                 reportDropped.accept(unreported);
             }

@@ -13,12 +13,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Parses the cluster flags of a voter, with the checks that etcd makes before it creates a data directory. */
 record ClusterFlags(Settings settings, String name, List<String> join) {
@@ -81,10 +80,7 @@ record ClusterFlags(Settings settings, String name, List<String> join) {
     /** Settings of an agent that only ever joins a running cluster, and never creates one. */
     private AgentConfig.Cluster joining() throws ConfigException {
         for (Flag flag : CREATING) {
-            Settings.Setting given = settings.get(flag);
-            if (given != null) {
-                throw given.wrong("contradicts --role auto, which only joins a running cluster: drop one of the two");
-            }
+            settings.refuse(flag, "contradicts --role auto, which only joins a running cluster: drop one of the two");
         }
         List<HttpUrl> own = settings.value(Flag.INITIAL_ADVERTISE_PEER_URLS, List.of(), Values::urls);
         AgentConfig.Cluster cluster = cluster(false);
@@ -114,8 +110,9 @@ record ClusterFlags(Settings settings, String name, List<String> join) {
         List<HttpUrl> advertise = settings.value(Flag.INITIAL_ADVERTISE_PEER_URLS, listed, Values::urls);
         Map<String, List<HttpUrl>> members =
                 initialCluster.isEmpty() && firstStart ? Map.of(name, advertise) : initialCluster;
-        if (firstStart) {
-            requireThisMember(members, advertise);
+        Settings.Setting given = settings.get(Flag.INITIAL_CLUSTER);
+        if (firstStart && given != null) {
+            requireThisMember(given, members, advertise);
         }
         int heartbeatMs = milliseconds(Flag.HEARTBEAT_INTERVAL, 100, 10);
         int electionMs = milliseconds(Flag.ELECTION_TIMEOUT, 1_000, 50);
@@ -136,13 +133,9 @@ record ClusterFlags(Settings settings, String name, List<String> join) {
         return new AgentConfig.Cluster(join, listen, bootstrap, discovery, strict, voters(), timing);
     }
 
-    /** Whether the operator decides which members the cluster has. */
-    private boolean isGiven() {
-        return settings.has(Flag.INITIAL_CLUSTER) || settings.has(Flag.DISCOVERY_ENDPOINTS);
-    }
-
     private MemberConfig.Voters voters() throws ConfigException {
-        int count = settings.value(Flag.VOTERS, isGiven() ? 0 : 3, text -> {
+        boolean operatorChoosesMembers = settings.has(Flag.INITIAL_CLUSTER) || settings.has(Flag.DISCOVERY_ENDPOINTS);
+        int count = settings.value(Flag.VOTERS, operatorChoosesMembers ? 0 : 3, text -> {
             int voters = (int) Values.number(text, 0, MAX_VOTERS);
             if (voters != 0 && voters % 2 == 0) {
                 throw new ConfigException("'" + text + "' is even: " + voters
@@ -188,19 +181,16 @@ record ClusterFlags(Settings settings, String name, List<String> join) {
         return members;
     }
 
-    private void requireThisMember(Map<String, List<HttpUrl>> members, List<HttpUrl> advertise) throws ConfigException {
-        Settings.@Nullable Setting initialCluster = settings.get(Flag.INITIAL_CLUSTER);
-        if (initialCluster == null) {
-            return;
-        }
+    private void requireThisMember(Settings.Setting given, Map<String, List<HttpUrl>> members, List<HttpUrl> advertise)
+            throws ConfigException {
         List<HttpUrl> own = members.get(name);
         if (own == null) {
-            throw initialCluster.wrong("does not contain this member '" + name + "', only "
-                    + String.join(", ", members.keySet()) + ": correct --name or add the member");
+            throw given.wrong("does not contain this member '" + name + "', only " + String.join(", ", members.keySet())
+                    + ": correct --name or add the member");
         }
-        if (!new HashSet<>(own).equals(new HashSet<>(advertise))) {
-            throw initialCluster.wrong("has " + own + " for this member but --initial-advertise-peer-urls is "
-                    + advertise + ": they must be the same");
+        if (!Set.copyOf(own).equals(Set.copyOf(advertise))) {
+            throw given.wrong("has " + own + " for this member but --initial-advertise-peer-urls is " + advertise
+                    + ": they must be the same");
         }
     }
 }

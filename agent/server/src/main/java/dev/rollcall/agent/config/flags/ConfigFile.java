@@ -48,10 +48,9 @@ record ConfigFile(Path file, Settings settings) {
     private void read(YamlNode.Mapping mapping) throws ConfigException {
         for (YamlNode.Entry entry : mapping.entries().values()) {
             String section = SECTIONS.get(entry.key());
-            if (section == null
-                    && entry.isTemplate()
-                    && Settings.flag(entry.key()) == null
-                    && EtcdFlags.named(entry.key()) == null) {
+            boolean known =
+                    section != null || Settings.flag(entry.key()) != null || EtcdFlags.named(entry.key()) != null;
+            if (!known && entry.isTemplate()) {
                 continue;
             }
             if (section != null && entry.value() instanceof YamlNode.Mapping keys) {

@@ -21,7 +21,6 @@ import dev.rollcall.net.text.Labels;
 import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.model.InvalidServiceException;
-import dev.rollcall.registry.model.ServiceDefinition;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -94,28 +93,24 @@ public final class ConfigLoader {
         List<HttpUrl> listen = Settings.parse(listenClient, List.of(defaultUrl), ConfigLoader::tcpUrls);
         List<HttpUrl> advertise = advertiseClientUrls(listen);
         List<HttpUrl> http = additionalListenUrls(Flag.LISTEN_CLIENT_HTTP_URLS, listen);
-        List<HttpUrl> metrics = additionalListenUrls(
-                Flag.LISTEN_METRICS_URLS,
-                Stream.concat(listen.stream(), http.stream()).toList());
+        List<HttpUrl> taken = Stream.concat(listen.stream(), http.stream()).toList();
+        List<HttpUrl> metrics = additionalListenUrls(Flag.LISTEN_METRICS_URLS, taken);
         Set<String> hostWhitelist = settings.value(Flag.HOST_WHITELIST, Set.of(), ConfigLoader::hosts);
         AgentConfig.Cluster cluster = ClusterFlags.read(settings, name, role, join, dataDir, warnings);
-        AgentConfig.Listen listeners = new AgentConfig.Listen(
-                listen,
-                sockets,
-                advertise,
-                http,
-                metrics,
-                hostWhitelist,
-                settings.bool(Flag.GRPC_REFLECTION, false),
-                settings.bool(Flag.UI_WRITES, false));
-        AgentConfig.Tls tls =
-                TlsFlags.read(settings, name, role, ClusterFlags.isFirstStart(dataDir), listeners, cluster, warnings);
+        boolean reflection = settings.bool(Flag.GRPC_REFLECTION, false);
+        boolean uiWrites = settings.bool(Flag.UI_WRITES, false);
+        AgentConfig.Listen listeners =
+                new AgentConfig.Listen(listen, sockets, advertise, http, metrics, hostWhitelist, reflection, uiWrites);
+        AgentConfig.Tls tls = new TlsFlags(settings, warnings)
+                .read(name, role, ClusterFlags.isFirstStart(dataDir), listeners, cluster);
         String agentId = settings.has(Flag.NAME) ? name : hostName;
         String zone = ServiceFlags.zone(settings);
         ServicesFile.Source source =
                 new ServiceFlags(settings, defaultAddress(advertise), zone, warnings).source(agentId, node());
         ServiceSource.Configured configured = source.load(warnings);
-        warnOfDetectedAddress(role, advertise, cluster, configured.services());
+        if (configured.services().stream().anyMatch(service -> service.address() == null)) {
+            warnOfDetectedAddress(role, advertise, cluster);
+        }
         if (role == ConfiguredRole.VOTER && settings.bool(Flag.HOLD_USED_ONLY, false)) {
             warnings.add("--hold-used-only has no effect: a voter holds all services");
         }
@@ -134,12 +129,7 @@ public final class ConfigLoader {
                 limits(role, cluster.timing().electionMs()),
                 discovery(configured, source, zone),
                 AuthFlags.read(settings, warnings),
-                new AgentConfig.Log(
-                        settings.value(Flag.LOG_OUTPUTS, List.of("stderr"), ConfigLoader::logOutputs),
-                        logFormat(),
-                        logLevel(),
-                        warnings,
-                        ConfigReport.of(settings)),
+                log(),
                 List.copyOf(settings.files()));
     }
 
@@ -170,11 +160,8 @@ public final class ConfigLoader {
 
     private @Nullable BackupConfig backups() throws ConfigException {
         if (!settings.has(Flag.BACKUP_DIR)) {
-            Settings.Setting option =
-                    settings.get(settings.has(Flag.BACKUP_KEEP) ? Flag.BACKUP_KEEP : Flag.BACKUP_INTERVAL);
-            if (option != null) {
-                throw option.wrong("describes backups: add --backup-dir (or ROLLCALL_BACKUP_DIR)");
-            }
+            Flag option = settings.has(Flag.BACKUP_KEEP) ? Flag.BACKUP_KEEP : Flag.BACKUP_INTERVAL;
+            settings.refuse(option, "describes backups: add --backup-dir (or ROLLCALL_BACKUP_DIR)");
             return null;
         }
         Duration interval = settings.value(Flag.BACKUP_INTERVAL, Duration.ofHours(1), text -> {
@@ -185,10 +172,8 @@ public final class ConfigLoader {
             }
             return given;
         });
-        return new BackupConfig(
-                Path.of(settings.value(Flag.BACKUP_DIR, "", ConfigLoader::path)),
-                interval,
-                settings.number(Flag.BACKUP_KEEP, 30, 1, 10_000));
+        Path directory = Path.of(settings.value(Flag.BACKUP_DIR, "", ConfigLoader::path));
+        return new BackupConfig(directory, interval, settings.number(Flag.BACKUP_KEEP, 30, 1, 10_000));
     }
 
     private AgentConfig.Discovery discovery(ServiceSource.Configured configured, ServiceSource source, String zone)
@@ -365,13 +350,9 @@ public final class ConfigLoader {
     }
 
     /** Warns if services get another address than the host of the client URL, which release 8a8d120 gives them. */
-    private void warnOfDetectedAddress(
-            ConfiguredRole role,
-            List<HttpUrl> advertise,
-            AgentConfig.Cluster cluster,
-            List<ServiceDefinition> services) {
+    private void warnOfDetectedAddress(ConfiguredRole role, List<HttpUrl> advertise, AgentConfig.Cluster cluster) {
         boolean fromUrl = role == ConfiguredRole.VOTER || settings.has(Flag.ADVERTISE_CLIENT_URLS);
-        if (!fromUrl || advertise.isEmpty() || services.stream().allMatch(service -> service.address() != null)) {
+        if (!fromUrl || advertise.isEmpty()) {
             return;
         }
         String host = advertise.get(0).host();
@@ -415,18 +396,15 @@ public final class ConfigLoader {
         });
         int maxTxnOps = settings.number(Flag.MAX_TXN_OPS, 128, 1, 1_000_000);
         int maxRequestBytes = maxRequestBytes(role);
-        ConnectionLimits connection = new ConnectionLimits(
-                // etcd's default is the largest unsigned 32-bit number, so that value must be accepted.
-                settings.number(Flag.MAX_CONCURRENT_STREAMS, 20_000, 1, 0xFFFF_FFFFL),
-                ConnectionLimits.DEFAULT.maxControlFramesPerSecond(),
-                ConnectionLimits.DEFAULT.firstRequestMs(),
-                new KeepaliveTimes(
-                        settings.duration(Flag.GRPC_KEEPALIVE_MIN_TIME, Duration.ofSeconds(5))
-                                .toMillis(),
-                        settings.duration(Flag.GRPC_KEEPALIVE_INTERVAL, Duration.ofHours(2))
-                                .toMillis(),
-                        settings.duration(Flag.GRPC_KEEPALIVE_TIMEOUT, Duration.ofSeconds(20))
-                                .toMillis()));
+        // etcd's default is the largest unsigned 32-bit number, so that value must be accepted.
+        int streams = settings.number(Flag.MAX_CONCURRENT_STREAMS, 20_000, 1, 0xFFFF_FFFFL);
+        Duration minTime = settings.duration(Flag.GRPC_KEEPALIVE_MIN_TIME, Duration.ofSeconds(5));
+        Duration idle = settings.duration(Flag.GRPC_KEEPALIVE_INTERVAL, Duration.ofHours(2));
+        Duration response = settings.duration(Flag.GRPC_KEEPALIVE_TIMEOUT, Duration.ofSeconds(20));
+        KeepaliveTimes pings = new KeepaliveTimes(minTime.toMillis(), idle.toMillis(), response.toMillis());
+        ConnectionLimits usual = ConnectionLimits.DEFAULT;
+        ConnectionLimits connection =
+                new ConnectionLimits(streams, usual.maxControlFramesPerSecond(), usual.firstRequestMs(), pings);
         int maxLearners = settings.number(Flag.MAX_LEARNERS, 1, 1, 1_000);
         Duration timeout = Duration.ofMillis(5_000L + 2L * electionMs);
         MemberConfig.Limits member = new MemberConfig.Limits(maxRequestBytes, maxLearners, quotaBytes, timeout);
@@ -451,31 +429,24 @@ public final class ConfigLoader {
     }
 
     private static List<String> logOutputs(String text) throws ConfigException {
-        List<String> outputs = Settings.list(
-                text,
-                output -> output.equals("default") ? "stderr" : output,
-                "no output given: expected stderr, stdout or a file");
+        Values.Reader<String> output = name -> name.equals("default") ? "stderr" : name;
+        List<String> outputs = Settings.list(text, output, "no output given: expected stderr, stdout or a file");
         return outputs.stream().distinct().toList();
     }
 
-    private LogFormat logFormat() throws ConfigException {
+    private AgentConfig.Log log() throws ConfigException {
+        List<String> outputs = settings.value(Flag.LOG_OUTPUTS, List.of("stderr"), ConfigLoader::logOutputs);
         // console is etcd's name for the text format.
-        return settings.value(
-                Flag.LOG_FORMAT,
-                LogFormat.TEXT,
-                text -> Values.word(text, "text", "json", "console").equals("json") ? LogFormat.JSON : LogFormat.TEXT);
-    }
-
-    private LogLevel logLevel() throws ConfigException {
-        return settings.value(Flag.LOG_LEVEL, LogLevel.INFO, text -> {
-            String word = Values.word(text, "debug", "info", "warn", "error", "dpanic", "panic", "fatal");
-            return switch (word) {
-                case "debug" -> LogLevel.DEBUG;
-                case "info" -> LogLevel.INFO;
-                case "warn" -> LogLevel.WARN;
-                default -> LogLevel.ERROR;
-            };
-        });
+        String format = settings.value(Flag.LOG_FORMAT, "text", text -> Values.word(text, "text", "json", "console"));
+        String[] levels = {"debug", "info", "warn", "error", "dpanic", "panic", "fatal"};
+        LogLevel level = switch (settings.value(Flag.LOG_LEVEL, "info", text -> Values.word(text, levels))) {
+            case "debug" -> LogLevel.DEBUG;
+            case "info" -> LogLevel.INFO;
+            case "warn" -> LogLevel.WARN;
+            default -> LogLevel.ERROR;
+        };
+        LogFormat lines = format.equals("json") ? LogFormat.JSON : LogFormat.TEXT;
+        return new AgentConfig.Log(outputs, lines, level, warnings, ConfigReport.of(settings));
     }
 
     private static Set<String> hosts(String text) {

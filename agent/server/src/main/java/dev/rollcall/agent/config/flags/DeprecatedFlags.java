@@ -58,9 +58,8 @@ final class DeprecatedFlags {
         if (outputs != null && Values.list(outputs.value()).contains(JOURNAL)) {
             List<String> replaced = new ArrayList<>(Values.list(outputs.value()));
             replaced.replaceAll(output -> output.equals(JOURNAL) ? "stderr" : output);
-            given.put(
-                    Flag.LOG_OUTPUTS,
-                    new Settings.Setting(List.of(String.join(",", replaced)), outputs.origin(), outputs.onStartLine()));
+            List<String> values = List.of(String.join(",", replaced));
+            given.put(Flag.LOG_OUTPUTS, new Settings.Setting(values, outputs.origin(), outputs.onStartLine()));
             warnings.add(outputs.origin() + ": " + JOURNAL
                     + " means stderr, which systemd sends to the journal: write stderr instead");
         }
@@ -80,19 +79,16 @@ final class DeprecatedFlags {
                         : null;
             case WATCH_PROGRESS_NOTIFY_INTERVAL -> {
                 Duration interval = GoDuration.parse(value);
-                yield isExperimental(setting)
-                                && interval != null
-                                && interval.compareTo(ConfigLoader.MIN_PROGRESS_INTERVAL) < 0
+                boolean tooShort = interval != null && interval.compareTo(ConfigLoader.MIN_PROGRESS_INTERVAL) < 0;
+                yield tooShort && isExperimental(setting)
                         ? "it is below 100ms, so the default applies; use --" + flag.flag() + " with at least 100ms"
                         : null;
             }
-            case SELF_SIGNED_CERT_VALIDITY ->
-                value.matches("\\d+")
-                                && !value.matches("0*([1-9]\\d?|100)")
-                                && !given.containsKey(Flag.AUTO_TLS)
-                                && !given.containsKey(Flag.PEER_AUTO_TLS)
-                        ? "it has no effect without --auto-tls or --peer-auto-tls; remove it"
-                        : null;
+            case SELF_SIGNED_CERT_VALIDITY -> {
+                boolean outOfRange = value.matches("\\d+") && !value.matches("0*([1-9]\\d?|100)");
+                boolean used = given.containsKey(Flag.AUTO_TLS) || given.containsKey(Flag.PEER_AUTO_TLS);
+                yield outOfRange && !used ? "it has no effect without --auto-tls or --peer-auto-tls; remove it" : null;
+            }
             case LISTEN_CLIENT_HTTP_URLS, LISTEN_METRICS_URLS ->
                 Values.list(value).stream().anyMatch(UnixSocketUrl::isUnix)
                         ? "only --listen-client-urls takes unix sockets; use http://host:port"

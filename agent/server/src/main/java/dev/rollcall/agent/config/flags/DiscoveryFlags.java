@@ -52,10 +52,9 @@ final class DiscoveryFlags {
         if (certificate.isEmpty() != key.isEmpty()) {
             throw new ConfigException("--discovery-cert and --discovery-key need each other");
         }
-        Settings.Setting ca = settings.get(Flag.DISCOVERY_CACERT);
         TlsSettings.KeyFiles keys = certificate.isEmpty() ? null : new TlsSettings.KeyFiles(certificate, key);
         TlsSettings tls = new TlsSettings(
-                new TlsSettings.Files(null, keys, ca == null ? null : ca.value(), null),
+                new TlsSettings.Files(null, keys, settings.text(Flag.DISCOVERY_CACERT), null),
                 skipVerification ? TlsSettings.Verification.NONE : TlsSettings.Verification.OF_SERVERS,
                 TlsSettings.Protocols.DEFAULT);
         return TlsFlags.load(() -> TlsCredentials.of("discovery service", tls));

@@ -14,7 +14,6 @@ import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -139,8 +138,7 @@ final class DnsFlags {
     private static int ttl(String text) throws ConfigException {
         int seconds = Values.seconds(text);
         if (seconds > MAX_TTL_SECONDS) {
-            throw new ConfigException("'" + text + "' is too long: at most "
-                    + Duration.ofSeconds(MAX_TTL_SECONDS).toHours() + "h");
+            throw new ConfigException("'" + text + "' is too long: at most " + MAX_TTL_SECONDS / 3_600 + "h");
         }
         return seconds;
     }

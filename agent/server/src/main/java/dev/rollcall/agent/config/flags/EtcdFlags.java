@@ -13,10 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class EtcdFlags {
     private static final String DISCOVERY = "is not supported: use --initial-cluster or --discovery-endpoints";
-    private static final String LOG_DIR = "the log is in --data-dir";
     private static final String OLD_API = "etcd's v2 API is not served; use the v3 API";
-    private static final String ROTATION = "log files are not rotated; use logrotate";
-    private static final String PROXY = "the agent is no v2 proxy; use --join to start a forwarding agent";
 
     /**
      * A flag of etcd that an agent does not implement.
@@ -74,8 +71,7 @@ final class EtcdFlags {
                 + " experimental-warning-apply-duration experimental-warning-unary-request-duration"
                 + " experimental-distributed-tracing-address experimental-distributed-tracing-service-name"
                 + " experimental-distributed-tracing-instance-id experimental-distributed-tracing-sampling-rate");
-        ignoreBool(
-                "false", "enable-pprof debug enable-distributed-tracing" + " experimental-enable-distributed-tracing");
+        ignoreBool("false", "enable-pprof debug enable-distributed-tracing experimental-enable-distributed-tracing");
         add(null, false, "logger", "zap");
         add(null, false, "metrics", "basic");
         // Always on in an agent.
@@ -91,11 +87,11 @@ final class EtcdFlags {
                 .forEach(name -> add(DISCOVERY, false, name));
         REPLACED.forEach((name, successor) -> add("is not supported: use --" + successor.flag(), false, name));
 
-        explain(LOG_DIR, false, "wal-dir");
-        explain(ROTATION, true, "enable-log-rotation", "false");
+        explain("the log is in --data-dir", false, "wal-dir");
+        explain("log files are not rotated; use logrotate", true, "enable-log-rotation", "false");
         explain(OLD_API, true, "enable-v2", "false");
         explain(OLD_API, false, "experimental-enable-v2v3");
-        explain(PROXY, false, "proxy", "off");
+        explain("the agent is no v2 proxy; use --join to start a forwarding agent", false, "proxy", "off");
         explain("the limit is that of --max-learners", false, "experimental-max-learners");
     }
 

@@ -20,8 +20,7 @@ public final class FlagHelp {
             String meaning = flag.meaning()
                     + repeatedNote(flag)
                     + (flag.defaultText().isEmpty() ? "" : " Default: " + flag.defaultText() + ".");
-            options.add(
-                    new CommandHelp.Option(List.of("--" + flag.flag()), flag.placeholder(), meaning, flag.repeated()));
+            options.add(new CommandHelp.Option(List.of(flag.toString()), flag.placeholder(), meaning, flag.repeated()));
         }
         return new CommandHelp("agent", "[FLAGS]", DESCRIPTION, options);
     }
@@ -34,8 +33,8 @@ public final class FlagHelp {
             text.append('\n').append(section.title()).append(" flags:\n");
             for (Flag flag : Flag.values()) {
                 if (flag.section() == section) {
-                    String head = "--" + flag.flag() + " " + flag.placeholder();
-                    String line = String.format(Locale.ROOT, "  %-42s %s", head, defaultText(flag));
+                    String usual = flag.defaultText().isEmpty() ? "" : "(" + flag.defaultText() + ")";
+                    String line = String.format(Locale.ROOT, "  %-42s %s", flag + " " + flag.placeholder(), usual);
                     text.append(line.stripTrailing()).append('\n');
                     text.append("      ").append(flag.meaning() + repeatedNote(flag) + "\n");
                 }
@@ -46,9 +45,5 @@ public final class FlagHelp {
 
     static String repeatedNote(Flag flag) {
         return flag.repeated() ? " Can be repeated; the variable takes a comma-separated list." : "";
-    }
-
-    private static String defaultText(Flag flag) {
-        return flag.defaultText().isEmpty() ? "" : "(" + flag.defaultText() + ")";
     }
 }

@@ -21,9 +21,8 @@ final class RepeatedFlags {
             values.addAll(first.values());
             values.addAll(next.values());
             if (flag == Flag.CHECK) {
-                warnings.add(
-                        next.origin()
-                                + " is repeated, and all of its checks have to pass: to run only the last one, remove the others");
+                warnings.add(next.origin() + " is repeated, and all of its checks have to pass:"
+                        + " to run only the last one, remove the others");
             }
         } else if (flag.list() && !next.value().isBlank()) {
             values.add(String.join(",", union(flag, first, next, warnings)));
@@ -48,9 +47,8 @@ final class RepeatedFlags {
             }
         }
         if (flag.etcd() && !added.containsAll(all)) {
-            warnings.add(
-                    next.origin()
-                            + " is repeated, and all of its values count: to use only the last one, as etcd does, remove the others");
+            warnings.add(next.origin() + " is repeated, and all of its values count:"
+                    + " to use only the last one, as etcd does, remove the others");
         }
         added.stream().filter(later -> !all.contains(later)).forEach(all::add);
         return all;

@@ -16,6 +16,7 @@ import dev.rollcall.registry.model.StatusCodes;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -34,15 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 record ServiceFlags(Settings settings, @Nullable String defaultAddress, String zone, List<String> warnings) {
     private static final int MAX_IN_A_ROW = 100;
-    private static final List<Flag> CHECK_FLAGS = List.of(
-            Flag.CHECK_INTERVAL,
-            Flag.CHECK_TIMEOUT,
-            Flag.CHECK_RISE,
-            Flag.CHECK_FALL,
-            Flag.CHECK_CA_FILE,
-            Flag.CHECK_TLS_VERIFY,
-            Flag.CHECK_HEADER,
-            Flag.CHECK_STATUS);
+    private static final Set<Flag> CHECK_FLAGS = EnumSet.range(Flag.CHECK_INTERVAL, Flag.CHECK_STATUS);
 
     /** Returns the zone of the agent; empty for none. */
     static String zone(Settings settings) throws ConfigException {
@@ -94,8 +87,8 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
         try {
             ServiceDefinition.Builder service = ServiceDefinition.registeredAs(name.value())
                     .port(unnamed(port))
-                    .registeredId(text(Flag.SERVICE_ID, null))
-                    .address(text(Flag.SERVICE_ADDRESS, defaultAddress))
+                    .registeredId(settings.text(Flag.SERVICE_ID))
+                    .address(settings.has(Flag.SERVICE_ADDRESS) ? settings.text(Flag.SERVICE_ADDRESS) : defaultAddress)
                     .zone(settings.value(Flag.SERVICE_ZONE, zone, text -> text))
                     .weight(settings.number(Flag.SERVICE_WEIGHT, ServiceDefinition.DEFAULT_WEIGHT, 1, 65_535))
                     .ttl(Duration.ofSeconds(
@@ -145,10 +138,9 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
         Settings.Setting ofTags = settings.get(Flag.CHECK_TAG);
         Settings.Setting given = ofStatus == null ? ofTags : ofStatus;
         for (Flag flag : CHECK_FLAGS) {
-            Settings.Setting option = settings.get(flag);
             boolean onlyForStatus = flag == Flag.CHECK_RISE || flag == Flag.CHECK_FALL || flag == Flag.CHECK_STATUS;
-            if (option != null && (onlyForStatus ? ofStatus : given) == null) {
-                throw option.wrong("describes a check: add --check (or ROLLCALL_APP_CHECK)");
+            if ((onlyForStatus ? ofStatus : given) == null) {
+                settings.refuse(flag, "describes a check: add --check (or ROLLCALL_APP_CHECK)");
             }
         }
         if (given == null) {
@@ -241,10 +233,5 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
                     .add(header.substring(colon + 1).strip());
         }
         return headers;
-    }
-
-    private @Nullable String text(Flag flag, @Nullable String defaultValue) {
-        Settings.Setting given = settings.get(flag);
-        return given == null ? defaultValue : given.value();
     }
 }

@@ -50,7 +50,13 @@ record ServicesFile(Source source, Path file, Map<String, Placed> services, Cons
             implements ServiceSource {
         /** Reads the files at the start. */
         Configured load(List<String> warnings) throws ConfigException {
-            return withConfigDirs(ServiceFiles.atStart(), loadServices(warnings), warnings);
+            List<ServiceDefinition> services = Settings.parse(files, parse(Map.of(), warnings), name -> {
+                if (name.isBlank()) {
+                    throw new ConfigException("is empty: name a file or a directory");
+                }
+                return parse(ServiceFiles.atStart().read(Path.of(name), warnings), warnings);
+            });
+            return withConfigDirs(ServiceFiles.atStart(), services, warnings);
         }
 
         private Configured withConfigDirs(ServiceFiles reader, List<ServiceDefinition> services, List<String> warnings)
@@ -63,15 +69,6 @@ record ServicesFile(Source source, Path file, Map<String, Placed> services, Cons
             return new Configured(withZones, all.node());
         }
 
-        private List<ServiceDefinition> loadServices(List<String> warnings) throws ConfigException {
-            return Settings.parse(files, parse(Map.of(), warnings), name -> {
-                if (name.isBlank()) {
-                    throw new ConfigException("is empty: name a file or a directory");
-                }
-                return parse(ServiceFiles.atStart().read(Path.of(name), warnings), warnings);
-            });
-        }
-
         @Override
         public Configured reload(List<String> warnings) throws ConfigException {
             if (files == null && configDirs == null) {
@@ -79,15 +76,12 @@ record ServicesFile(Source source, Path file, Map<String, Placed> services, Cons
             }
             ServiceFiles reader =
                     ServiceFiles.atReload(HeapShares.ofThisProcess().heapBytes());
-            return withConfigDirs(reader, reloadServices(reader, warnings), warnings);
+            Map<Path, String> texts = files == null ? Map.of() : readAgain(reader, Path.of(files.value()), warnings);
+            return withConfigDirs(reader, parse(texts, warnings), warnings);
         }
 
-        private List<ServiceDefinition> reloadServices(ServiceFiles reader, List<String> warnings)
+        private static Map<Path, String> readAgain(ServiceFiles reader, Path path, List<String> warnings)
                 throws ConfigException {
-            if (files == null) {
-                return parse(Map.of(), warnings);
-            }
-            Path path = Path.of(files.value());
             if (Files.exists(path) && !Files.isRegularFile(path) && !Files.isDirectory(path)) {
                 throw new ConfigException(
                         path + " is a pipe or device, which is read only at the start: restart the agent");
@@ -99,7 +93,7 @@ record ServicesFile(Source source, Path file, Map<String, Placed> services, Cons
                             + " is empty, perhaps because it is being written: write 'services: []' for no services");
                 }
             }
-            return parse(texts, warnings);
+            return texts;
         }
 
         private List<ServiceDefinition> parse(Map<Path, String> texts, List<String> warnings) throws ConfigException {

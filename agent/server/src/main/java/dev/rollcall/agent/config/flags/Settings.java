@@ -20,6 +20,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** The raw flag values from the command line, the environment or a configuration file. */
@@ -108,10 +109,7 @@ final class Settings {
         Map<String, String> variables = TextFile.variables(environment);
         settings.readEnvironment(variables, etcdFlagsOnLine);
         // After reading the environment, since an empty flag takes precedence over its variable.
-        settings.given
-                .entrySet()
-                .removeIf(each -> DEFAULT_IF_EMPTY.contains(each.getKey())
-                        && each.getValue().value().isEmpty());
+        settings.given.keySet().removeIf(flag -> DEFAULT_IF_EMPTY.contains(flag) && "".equals(settings.text(flag)));
         Setting file = settings.get(Flag.CONFIG_FILE);
         Settings effective = file == null ? settings : ofFile(file, settings);
         DeprecatedFlags.replaceValues(effective.given, effective.warnings);
@@ -130,11 +128,8 @@ final class Settings {
             settings.warnings.add(file.origin() + ": " + file.value() + " has no settings, so all have their defaults");
         }
         List<String> ignored = new ArrayList<>(others.ignoredFlags.keySet());
-        others.given.forEach((flag, setting) -> {
-            if (flag != Flag.CONFIG_FILE) {
-                ignored.add(setting.origin());
-            }
-        });
+        others.given.remove(Flag.CONFIG_FILE);
+        others.given.values().forEach(setting -> ignored.add(setting.origin()));
         if (!ignored.isEmpty()) {
             settings.warnings.add("ignored because of " + file.origin() + ": " + String.join(", ", ignored));
         }
@@ -154,6 +149,20 @@ final class Settings {
     /** The parsed value of a flag, or the default if the flag is not set. */
     <T> T value(Flag flag, T defaultValue, Values.Reader<T> reader) throws ConfigException {
         return parse(get(flag), defaultValue, reader);
+    }
+
+    @Nullable
+    String text(Flag flag) {
+        Setting setting = get(flag);
+        return setting == null ? null : setting.value();
+    }
+
+    /** Throws an error that names the flag or its variable, if it is set. */
+    void refuse(Flag flag, String why) throws ConfigException {
+        Setting setting = get(flag);
+        if (setting != null) {
+            throw setting.wrong(why);
+        }
     }
 
     boolean bool(Flag flag, boolean defaultValue) throws ConfigException {
@@ -258,10 +267,9 @@ final class Settings {
                 throw new ConfigException(
                         "unexpected argument '" + arg + "': an agent takes only flags, see rollcall agent --help");
             }
-            String body = arg.substring(arg.startsWith("--") ? 2 : 1);
-            int equals = body.indexOf('=');
-            String name = equals < 0 ? body : body.substring(0, equals);
-            @Nullable String value = equals < 0 ? null : body.substring(equals + 1);
+            String[] parts = arg.substring(arg.startsWith("--") ? 2 : 1).split("=", 2);
+            String name = parts[0];
+            @Nullable String value = parts.length == 1 ? null : parts[1];
             Flag flag = flag(name);
             EtcdFlags.UnsupportedFlag unsupported = flag == null ? EtcdFlags.named(name) : null;
             if (flag == null && unsupported == null) {
@@ -270,13 +278,11 @@ final class Settings {
             boolean bool = flag == null ? unsupported != null && unsupported.bool() : flag.bool();
             if (value == null && bool && (at == args.size() || args.get(at).startsWith("-"))) {
                 value = "true";
-            }
-            if (value == null) {
+            } else if (value == null) {
                 if (at == args.size() || isFlag(args.get(at))) {
                     throw new ConfigException("--" + name + " needs a value");
                 }
-                value = TextFile.withoutReturn(args.get(at));
-                at++;
+                value = TextFile.withoutReturn(args.get(at++));
             }
             if (flag != null) {
                 put(flag, new Setting(List.of(value), "--" + name, true));
@@ -315,11 +321,9 @@ final class Settings {
 
     private void ignoreOrRefuse(EtcdFlags.UnsupportedFlag unsupported, String origin, String value)
             throws ConfigException {
-        String read = value;
-        if (unsupported.bool() && !value.isBlank()) {
-            read = parse(new Setting(List.of(value), origin, true), false, Values::bool)
-                    .toString();
-        }
+        Setting setting = new Setting(List.of(value), origin, true);
+        boolean isSwitch = unsupported.bool() && !value.isBlank();
+        String read = isSwitch ? setting.parse(value, Values::bool).toString() : value;
         if (read.isBlank() || unsupported.harmless().contains(read)) {
             return;
         }
@@ -398,17 +402,12 @@ final class Settings {
 
     /** Reads a text file that takes effect only at the start, and adds it to the files whose changes are logged. */
     private static String fileOfStart(Setting name, List<WatchedFile<?>> files) throws ConfigException {
-        WatchedFile<String> file = new WatchedFile<>(name.origin(), Path.of(name.value()), new WatchedFile.Parser<>() {
-            private boolean started;
-
-            @Override
-            public String parse(Path path, byte[] content) throws IOException {
-                if (started) {
-                    throw new IOException(path + " has changed: restart the agent to apply it");
-                }
-                started = true;
-                return TextFile.decode(path, content);
+        AtomicBoolean started = new AtomicBoolean();
+        WatchedFile<String> file = new WatchedFile<>(name.origin(), Path.of(name.value()), (path, content) -> {
+            if (started.getAndSet(true)) {
+                throw new IOException(path + " has changed: restart the agent to apply it");
             }
+            return TextFile.decode(path, content);
         });
         try {
             file.load();

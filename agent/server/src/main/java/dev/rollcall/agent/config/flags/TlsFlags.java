@@ -9,6 +9,8 @@ import dev.rollcall.agent.config.UnixSocketUrl;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;
+import dev.rollcall.agent.tls.TlsSettings.KeyFiles;
+import dev.rollcall.agent.tls.TlsSettings.Verification;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,12 +88,12 @@ final class TlsFlags {
         }
     }
 
-    private TlsFlags(Settings settings, List<String> warnings) throws ConfigException {
+    /** @param warnings receives the warnings to log at startup */
+    TlsFlags(Settings settings, List<String> warnings) throws ConfigException {
         this.settings = settings;
         this.warnings = warnings;
         this.protocols = protocols();
-        this.validity = Duration.ofDays(
-                365 * settings.value(Flag.SELF_SIGNED_CERT_VALIDITY, 1L, text -> Values.number(text, 1, 100)));
+        this.validity = Duration.ofDays(365L * settings.number(Flag.SELF_SIGNED_CERT_VALIDITY, 1, 1, 100));
     }
 
     /**
@@ -100,45 +102,40 @@ final class TlsFlags {
      * @param name of the member
      * @param role of the agent; the peer URLs of {@link ConfiguredRole#AUTO} are not known yet
      * @param firstStart whether the cluster flags apply
-     * @param warnings receives the warnings to log at startup
      */
-    static AgentConfig.Tls read(
-            Settings settings,
+    AgentConfig.Tls read(
             String name,
             ConfiguredRole role,
             boolean firstStart,
             AgentConfig.Listen listen,
-            AgentConfig.Cluster cluster,
-            List<String> warnings)
+            AgentConfig.Cluster cluster)
             throws ConfigException {
-        TlsFlags flags = new TlsFlags(settings, warnings);
         List<String> join = cluster.join();
         List<HttpUrl> clientUrls = Stream.of(listen.clientUrls(), listen.httpUrls(), listen.metricsUrls())
                 .flatMap(List::stream)
                 .toList();
         if (listen.metricsUrls().stream().anyMatch(HttpUrl::tls)
-                && flags.keyFiles(Flag.CERT_FILE, Flag.KEY_FILE) == null
-                && !flags.isOn(Flag.AUTO_TLS)) {
+                && keyFiles(Flag.CERT_FILE, Flag.KEY_FILE) == null
+                && !isOn(Flag.AUTO_TLS)) {
             throw new ConfigException(
                     "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url "
                             + listen.metricsUrls());
         }
-        TlsCredentials clients = flags.port(CLIENT_PORT, null, clientUrls, listen.clientSockets(), false);
+        TlsCredentials clients = port(CLIENT_PORT, null, clientUrls, listen.clientSockets(), false);
         // A client agent serves the processes beside it, which need no certificates.
-        flags.warnOfPlainText(
+        warnOfPlainText(
                 CLIENT_PORT,
                 Stream.concat(listen.clientUrls().stream(), listen.httpUrls().stream())
                         .filter(url -> join.isEmpty() || !HostAddress.isLoopback(url.host())));
+        boolean voter = role == ConfiguredRole.VOTER;
         AgentConfig.Tls tls = new AgentConfig.Tls(
                 clients,
-                (clients != null && flags.isOn(Flag.CLIENT_CERT_AUTH)) || settings.has(Flag.CERTS_DIR),
-                flags.members(clients != null, join),
-                role == ConfiguredRole.CLIENT
-                        ? null
-                        : flags.peers(name, role, firstStart && role == ConfiguredRole.VOTER, cluster),
-                !flags.isOn(Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION));
+                (clients != null && isOn(Flag.CLIENT_CERT_AUTH)) || settings.has(Flag.CERTS_DIR),
+                members(clients != null, join),
+                role == ConfiguredRole.CLIENT ? null : peers(name, voter, firstStart && voter, cluster),
+                !isOn(Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION));
         if (tls.all().isEmpty()) {
-            flags.requireUnset(Stream.of(Flag.CERTS_DIR), "has no effect: no URL begins with https://");
+            requireUnset(Stream.of(Flag.CERTS_DIR), "has no effect: no URL begins with https://");
         }
         return tls;
     }
@@ -153,14 +150,14 @@ final class TlsFlags {
     }
 
     /** The URLs of a later start are those of the store, which the peer port checks. */
-    private @Nullable TlsCredentials peers(
-            String name, ConfiguredRole role, boolean firstStart, AgentConfig.Cluster cluster) throws ConfigException {
+    private @Nullable TlsCredentials peers(String name, boolean voter, boolean firstStart, AgentConfig.Cluster cluster)
+            throws ConfigException {
         List<HttpUrl> urls = new ArrayList<>(cluster.listenPeerUrls());
         if (firstStart) {
             urls.addAll(cluster.bootstrap().initialCluster().getOrDefault(name, List.of()));
             warnOfPlainText(PEER_PORT, urls.stream());
         }
-        TlsSettings.KeyFiles client = keyFiles(Flag.PEER_CLIENT_CERT_FILE, Flag.PEER_CLIENT_KEY_FILE);
+        KeyFiles client = keyFiles(Flag.PEER_CLIENT_CERT_FILE, Flag.PEER_CLIENT_KEY_FILE);
         boolean anyTls = Stream.concat(
                         urls.stream(),
                         cluster.bootstrap().initialCluster().values().stream().flatMap(List::stream))
@@ -168,7 +165,7 @@ final class TlsFlags {
         try {
             return port(PEER_PORT, client, urls, List.of(), !firstStart || anyTls);
         } catch (ConfigException e) {
-            if (firstStart || anyTls || role != ConfiguredRole.VOTER || settings.has(Flag.CERTS_DIR)) {
+            if (firstStart || anyTls || !voter || settings.has(Flag.CERTS_DIR)) {
                 throw e;
             }
             // The flags of a first start must work again. The peer port refuses a stored https URL without a
@@ -187,11 +184,7 @@ final class TlsFlags {
      * @param unknownUrls whether there may be others
      */
     private @Nullable TlsCredentials port(
-            Port port,
-            TlsSettings.@Nullable KeyFiles client,
-            List<HttpUrl> urls,
-            List<UnixSocketUrl> sockets,
-            boolean unknownUrls)
+            Port port, @Nullable KeyFiles client, List<HttpUrl> urls, List<UnixSocketUrl> sockets, boolean unknownUrls)
             throws ConfigException {
         Object https = Stream.concat(
                         urls.stream().filter(HttpUrl::tls), sockets.stream().filter(UnixSocketUrl::tls))
@@ -203,7 +196,7 @@ final class TlsFlags {
                     "has no effect: no URL of the " + port.name() + " begins with https://");
             return null;
         }
-        TlsSettings.KeyFiles own = keyFiles(port.cert(), port.key());
+        KeyFiles own = keyFiles(port.cert(), port.key());
         boolean auto = isOn(port.auto());
         if (own == null && !auto) {
             if (https != null) {
@@ -231,8 +224,8 @@ final class TlsFlags {
             warnings.add(port.certAuth() + " without " + port.ca()
                     + " accepts all certificates that the CAs of the system have signed");
         }
-        TlsSettings.Verification verification = new TlsSettings.Verification(
-                verifiesClients, true, names(port.allowedNames()), names(port.allowedHosts()));
+        Verification verification =
+                new Verification(verifiesClients, true, names(port.allowedNames()), names(port.allowedHosts()));
         if (!verification.allowedNames().isEmpty()) {
             requireUnset(Stream.of(port.allowedHosts()), "contradicts " + port.allowedNames() + ": use one of them");
         }
@@ -245,12 +238,11 @@ final class TlsFlags {
      * credentials, so without a CA file it accepts any certificate.
      */
     private @Nullable TlsCredentials members(boolean servesTls, List<String> join) throws ConfigException {
-        Settings.Setting joinCa = settings.get(Flag.JOIN_CA_FILE);
-        if (join.isEmpty() && joinCa != null) {
-            throw joinCa.wrong("has no effect without --join");
+        if (join.isEmpty()) {
+            settings.refuse(Flag.JOIN_CA_FILE, "has no effect without --join");
         }
         boolean joinsTls = join.stream().anyMatch(url -> url.startsWith("https://"));
-        TlsSettings.KeyFiles client = keyFiles(Flag.CLIENT_CERT_FILE, Flag.CLIENT_KEY_FILE);
+        KeyFiles client = keyFiles(Flag.CLIENT_CERT_FILE, Flag.CLIENT_KEY_FILE);
         if (!joinsTls && !servesTls) {
             String why = "has no effect: no URL begins with https://";
             if (!join.isEmpty()) {
@@ -265,9 +257,8 @@ final class TlsFlags {
                     "is for a client port with https://: for --join, use --client-cert-file");
         }
         String ca = file(join.isEmpty() ? Flag.TRUSTED_CA_FILE : Flag.JOIN_CA_FILE);
-        TlsSettings.KeyFiles certificate = client == null ? keyFiles(Flag.CERT_FILE, Flag.KEY_FILE) : client;
-        TlsSettings.Verification verification =
-                ca == null && join.isEmpty() ? TlsSettings.Verification.NONE : TlsSettings.Verification.OF_SERVERS;
+        KeyFiles certificate = client == null ? keyFiles(Flag.CERT_FILE, Flag.KEY_FILE) : client;
+        Verification verification = ca == null && join.isEmpty() ? Verification.NONE : Verification.OF_SERVERS;
         return load(() -> TlsCredentials.of(
                 "connections to members",
                 new TlsSettings(new TlsSettings.Files(null, certificate, ca, null), verification, protocols)));
@@ -312,21 +303,17 @@ final class TlsFlags {
     }
 
     private @Nullable String file(Flag flag) {
-        Settings.Setting given = settings.get(flag);
-        Settings.Setting directory = settings.get(Flag.CERTS_DIR);
+        String directory = settings.text(Flag.CERTS_DIR);
         String name = FILES.get(flag);
-        if (given != null) {
-            return given.value();
-        }
-        if (directory == null || name == null) {
-            return null;
+        if (settings.has(flag) || directory == null || name == null) {
+            return settings.text(flag);
         }
         // The key of the voters' client port does not belong on other hosts.
         boolean ofAgent = name.startsWith("server.")
                 && settings.has(Flag.JOIN)
-                && !Files.exists(Path.of(directory.value(), "server.key"))
-                && Files.exists(Path.of(directory.value(), "agent.crt"));
-        return Path.of(directory.value(), ofAgent ? name.replace("server", "agent") : name)
+                && !Files.exists(Path.of(directory, "server.key"))
+                && Files.exists(Path.of(directory, "agent.crt"));
+        return Path.of(directory, ofAgent ? name.replace("server", "agent") : name)
                 .toString();
     }
 
@@ -335,7 +322,7 @@ final class TlsFlags {
         return names == null ? List.of() : Values.list(names);
     }
 
-    private TlsSettings.@Nullable KeyFiles keyFiles(Flag certificate, Flag key) throws ConfigException {
+    private @Nullable KeyFiles keyFiles(Flag certificate, Flag key) throws ConfigException {
         String certificateFile = file(certificate);
         String keyFile = file(key);
         if (certificateFile == null && keyFile == null) {
@@ -344,7 +331,7 @@ final class TlsFlags {
         if (certificateFile == null || keyFile == null) {
             throw new ConfigException(certificate + " and " + key + " need each other");
         }
-        return new TlsSettings.KeyFiles(certificateFile, keyFile);
+        return new KeyFiles(certificateFile, keyFile);
     }
 
     private TlsSettings.Protocols protocols() throws ConfigException {
