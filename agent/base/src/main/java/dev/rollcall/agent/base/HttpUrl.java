@@ -35,14 +35,12 @@ public record HttpUrl(String host, int port, boolean tls) {
         String url = text.strip();
         int colon = url.indexOf("://");
         String scheme = colon < 0 ? "" : url.substring(0, colon).toLowerCase(Locale.ROOT);
-        switch (scheme) {
-            case "http", "https" -> {
-                // Parsed below.
-            }
-            case "unix", "unixs" ->
-                throw new ConfigException(
-                        "'" + text + "': only --listen-client-urls takes " + scheme + "://, use http://host:port");
-            default -> throw malformed(text);
+        if (scheme.equals("unix") || scheme.equals("unixs")) {
+            throw new ConfigException(
+                    "'" + text + "': only --listen-client-urls takes " + scheme + "://, use http://host:port");
+        }
+        if (!scheme.equals("http") && !scheme.equals("https")) {
+            throw malformed(text);
         }
         String authority = url.substring(colon + 3);
         if (authority.endsWith("/")) {

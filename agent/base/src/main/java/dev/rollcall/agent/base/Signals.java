@@ -28,12 +28,10 @@ public final class Signals {
                 handler.run();
                 return null;
             };
-            signal.getMethod("handle", signal, handlerType)
-                    .invoke(
-                            null,
-                            signal.getConstructor(String.class).newInstance(name),
-                            Proxy.newProxyInstance(
-                                    Signals.class.getClassLoader(), new Class<?>[] {handlerType}, calls));
+            Object adapter =
+                    Proxy.newProxyInstance(Signals.class.getClassLoader(), new Class<?>[] {handlerType}, calls);
+            Object named = signal.getConstructor(String.class).newInstance(name);
+            signal.getMethod("handle", signal, handlerType).invoke(null, named, adapter);
             return true;
         } catch (ReflectiveOperationException unavailable) {
             return false;

@@ -2,6 +2,7 @@ package dev.rollcall.agent.base;
 
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the name that a user meant. */
@@ -18,10 +19,7 @@ public final class Spelling {
 
     /** Edit distance of two words (Levenshtein). */
     private static int editDistance(String from, String to) {
-        int[] row = new int[to.length() + 1];
-        for (int j = 0; j <= to.length(); j++) {
-            row[j] = j;
-        }
+        int[] row = IntStream.rangeClosed(0, to.length()).toArray();
         for (int i = 1; i <= from.length(); i++) {
             int diagonal = row[0];
             row[0] = i;

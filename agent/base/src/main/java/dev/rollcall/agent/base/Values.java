@@ -43,9 +43,7 @@ public final class Values {
     /** Parses milliseconds as in etcd: a number, or a duration with its unit. */
     public static long milliseconds(String text, long min, long max) throws ConfigException {
         boolean bare = text.strip().chars().allMatch(Character::isDigit);
-        return bare
-                ? number(text, min, max)
-                : number(Long.toString(duration(text).toMillis()), min, max);
+        return number(bare ? text : Long.toString(duration(text).toMillis()), min, max);
     }
 
     /** Parses a duration of whole seconds; a number without a unit means seconds. */

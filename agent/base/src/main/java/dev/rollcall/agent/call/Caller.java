@@ -74,11 +74,8 @@ public record Caller(
             return of(request, token);
         }
         String header = request.getHeader(HttpHeaders.AUTHORIZATION);
-        return of(
-                request,
-                header != null && header.startsWith(BEARER)
-                        ? header.substring(BEARER.length()).strip()
-                        : null);
+        boolean bearer = header != null && header.startsWith(BEARER);
+        return of(request, bearer ? header.substring(BEARER.length()).strip() : null);
     }
 
     /**
@@ -95,11 +92,8 @@ public record Caller(
             token = bearer ? header.substring(BEARER.length()).strip() : header.indexOf(' ') < 0 ? header : null;
         }
         SSLSession session = userNames && token == null ? request.sslSession() : null;
-        return new Caller(
-                Kind.CLIENT,
-                String.valueOf(request.remoteAddress()),
-                token,
-                session == null ? null : CertificateNames.ofPeer(session));
+        String name = session == null ? null : CertificateNames.ofPeer(session);
+        return new Caller(Kind.CLIENT, String.valueOf(request.remoteAddress()), token, name);
     }
 
     /** Whether the caller has a token or a certificate that counts. */

@@ -107,13 +107,11 @@ public final class FrameChannel {
     }
 
     private ByteBuf out() {
-        ByteBuf to = out;
-        if (to == null) {
-            to = channel.alloc().ioBuffer(DEFAULT_MAX_FRAME_SIZE);
-            out = to;
+        if (out == null) {
+            out = channel.alloc().ioBuffer(DEFAULT_MAX_FRAME_SIZE);
             channel.eventLoop().execute(this::flush);
         }
-        return to;
+        return out;
     }
 
     private final class Decoder extends ByteToMessageDecoder {

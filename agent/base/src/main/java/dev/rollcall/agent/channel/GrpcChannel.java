@@ -42,20 +42,14 @@ public final class GrpcChannel {
     private long sendWindow = Http2CodecUtil.DEFAULT_WINDOW_SIZE;
     private int unacknowledged;
 
-    GrpcChannel(Channel channel, String authority, CompletableFuture<GrpcChannel> ready) {
-        this(channel, authority, ready, Http2CodecUtil.DEFAULT_WINDOW_SIZE, false);
-    }
-
+    /** @param fixedWindow size of a stream window that is never enlarged; null for normal flow control */
     GrpcChannel(
-            Channel channel,
-            String authority,
-            CompletableFuture<GrpcChannel> ready,
-            int windowBytes,
-            boolean fixedWindow) {
+            Channel channel, String authority, CompletableFuture<GrpcChannel> ready, @Nullable Integer fixedWindow) {
         this.channel = channel;
         this.authority = authority;
         this.ready = ready;
-        this.fixedWindow = fixedWindow;
+        this.fixedWindow = fixedWindow != null;
+        int windowBytes = fixedWindow == null ? Http2CodecUtil.DEFAULT_WINDOW_SIZE : fixedWindow;
         frames = new FrameChannel(channel, windowBytes, new DefaultHttp2HeadersDecoder(false), new Frames());
     }
 

@@ -37,13 +37,13 @@ public final class GrpcClient implements AutoCloseable {
 
     /** Opens a connection; completes when the server's SETTINGS frame has arrived. The caller sets the timeout. */
     public CompletableFuture<GrpcChannel> connect(Target endpoint) {
-        return connect(endpoint, (channel, ready) -> new GrpcChannel(channel, endpoint.authority(), ready));
+        return connect(endpoint, (channel, ready) -> new GrpcChannel(channel, endpoint.authority(), ready, null));
     }
 
     /** Opens a connection that never sends WINDOW_UPDATE, so that responses beyond this stream window wait in the server. */
     public CompletableFuture<GrpcChannel> connectWithFixedWindow(Target endpoint, int windowBytes) {
         return connect(
-                endpoint, (channel, ready) -> new GrpcChannel(channel, endpoint.authority(), ready, windowBytes, true));
+                endpoint, (channel, ready) -> new GrpcChannel(channel, endpoint.authority(), ready, windowBytes));
     }
 
     /** @param protocol runs on the event loop before the first read; adds its handlers and completes the future */

@@ -44,22 +44,15 @@ public final class Histogram {
         sum.add(value);
     }
 
-    double[] bounds() {
-        return bounds.clone();
-    }
-
-    /** Returns the cumulative count for each bound, followed by the total count. */
-    long[] cumulative() {
-        long[] counts = new long[buckets.length];
+    /** Writes the cumulative count for each bound, the sum and the total count. */
+    void write(StringBuilder page, String name, String labels) {
         long total = 0;
         for (int i = 0; i < buckets.length; i++) {
             total += buckets[i].sum();
-            counts[i] = total;
+            String le = "le=\"" + (i < bounds.length ? Metrics.number(bounds[i]) : "+Inf") + "\"";
+            Metrics.line(page, name + "_bucket", labels.isEmpty() ? le : labels + "," + le, (double) total);
         }
-        return counts;
-    }
-
-    double sum() {
-        return sum.sum();
+        Metrics.line(page, name + "_sum", labels, sum.sum());
+        Metrics.line(page, name + "_count", labels, (double) total);
     }
 }

@@ -21,9 +21,8 @@ final class JvmMetrics {
 
     /** Returns the metrics in text format. The registry is created on the first call. */
     synchronized String page() {
-        PrometheusMeterRegistry current = registry;
-        if (current == null) {
-            current = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        if (registry == null) {
+            PrometheusMeterRegistry current = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
             if (Platform.CURRENT.isJvm()) {
                 new ClassLoaderMetrics().bindTo(current);
                 // Listens to garbage collections until it becomes unreachable.
@@ -38,7 +37,7 @@ final class JvmMetrics {
             new JvmThreadMetrics().bindTo(current);
             registry = current;
         }
-        return current.scrape();
+        return registry.scrape();
     }
 
     /** Without notifications, only the number and the total time of the pauses are known. */

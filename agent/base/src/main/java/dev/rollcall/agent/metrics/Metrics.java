@@ -175,25 +175,14 @@ public final class Metrics {
             line(page, name, labels, gauge.value());
         } else if (series instanceof DoubleSupplier supplier) {
             line(page, name, labels, supplier.getAsDouble());
-        } else if (series instanceof DynamicSeries dynamicSeries) {
-            dynamicSeries
-                    .values()
-                    .get()
-                    .forEach((value, number) -> line(page, name, dynamicSeries.labels(value), number));
+        } else if (series instanceof DynamicSeries dynamic) {
+            dynamic.values().get().forEach((value, number) -> line(page, name, dynamic.labels(value), number));
         } else if (series instanceof Histogram histogram) {
-            double[] bounds = histogram.bounds();
-            long[] counts = histogram.cumulative();
-            for (int i = 0; i < counts.length; i++) {
-                String bound = i < bounds.length ? number(bounds[i]) : "+Inf";
-                String le = "le=\"" + bound + "\"";
-                line(page, name + "_bucket", labels.isEmpty() ? le : labels + "," + le, (double) counts[i]);
-            }
-            line(page, name + "_sum", labels, histogram.sum());
-            line(page, name + "_count", labels, (double) counts[counts.length - 1]);
+            histogram.write(page, name, labels);
         }
     }
 
-    private static void line(StringBuilder page, String name, String labels, double value) {
+    static void line(StringBuilder page, String name, String labels, double value) {
         page.append(name);
         if (!labels.isEmpty()) {
             page.append('{').append(labels).append('}');
@@ -202,7 +191,7 @@ public final class Metrics {
     }
 
     /** Formats integers without a decimal point, like other Prometheus clients. */
-    private static String number(double value) {
+    static String number(double value) {
         boolean whole = value == Math.rint(value) && Math.abs(value) < 1e15;
         return whole ? Long.toString((long) value) : Double.toString(value);
     }

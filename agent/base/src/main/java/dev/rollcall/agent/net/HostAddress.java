@@ -86,21 +86,19 @@ public final class HostAddress {
 
     private static Optional<String> ofInterfaces() {
         try {
-            return NetworkInterface.networkInterfaces()
-                    .filter(HostAddress::isUpAndExternal)
-                    .flatMap(HostAddress::externalAddresses)
-                    .min(IPV4_FIRST);
+            return firstExternal(NetworkInterface.networkInterfaces());
         } catch (SocketException e) {
             return Optional.empty();
         }
     }
 
-    private static Stream<String> externalAddresses(NetworkInterface networkInterface) {
-        return networkInterface
-                .inetAddresses()
+    private static Optional<String> firstExternal(Stream<NetworkInterface> interfaces) {
+        return interfaces
+                .filter(HostAddress::isUpAndExternal)
+                .flatMap(NetworkInterface::inetAddresses)
                 .filter(address -> !address.isLinkLocalAddress())
                 .map(InetAddress::getHostAddress)
-                .sorted(IPV4_FIRST);
+                .min(IPV4_FIRST);
     }
 
     private static boolean isUpAndExternal(NetworkInterface candidate) {
@@ -114,11 +112,8 @@ public final class HostAddress {
     /** Whether an interface of this host has this IP address; true if the interfaces cannot be read. */
     public static boolean isAssigned(String literal) {
         InetAddress wanted = address(literal);
-        if (wanted == null) {
-            return false;
-        }
         try {
-            return wanted.isLoopbackAddress() || NetworkInterface.getByInetAddress(wanted) != null;
+            return wanted != null && (wanted.isLoopbackAddress() || NetworkInterface.getByInetAddress(wanted) != null);
         } catch (SocketException e) {
             return true;
         }
@@ -144,10 +139,7 @@ public final class HostAddress {
     /** The first address of the network interface with this name, IPv4 before IPv6; empty if it has none or is down. */
     public static Optional<String> ofInterface(String name) {
         try {
-            return Stream.ofNullable(NetworkInterface.getByName(name))
-                    .filter(HostAddress::isUpAndExternal)
-                    .flatMap(HostAddress::externalAddresses)
-                    .findFirst();
+            return firstExternal(Stream.ofNullable(NetworkInterface.getByName(name)));
         } catch (SocketException e) {
             return Optional.empty();
         }

@@ -19,11 +19,8 @@ public enum PrivateField {
 
     /** Returns the unknown fields of a message that has this field only. */
     public UnknownFieldSet with(long value) {
-        return UnknownFieldSet.newBuilder()
-                .addField(
-                        number,
-                        UnknownFieldSet.Field.newBuilder().addFixed64(value).build())
-                .build();
+        var field = UnknownFieldSet.Field.newBuilder().addFixed64(value);
+        return UnknownFieldSet.newBuilder().addField(number, field.build()).build();
     }
 
     /** Returns 0 if the message lacks the field. */

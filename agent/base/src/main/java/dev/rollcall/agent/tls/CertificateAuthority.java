@@ -3,7 +3,6 @@ package dev.rollcall.agent.tls;
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -26,8 +25,8 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
-import org.bouncycastle.cert.CertIOException;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
@@ -83,18 +82,13 @@ public final class CertificateAuthority {
     public static CertificateAuthority create(String name, Validity validity) {
         KeyPair pair = keyPair();
         X500Name subject = subject(name);
-        X509v3CertificateBuilder builder = builder(subject, validity, subject, pair.getPublic());
-        try {
-            builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
-            builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
-            builder.addExtension(
-                    Extension.subjectKeyIdentifier,
-                    false,
-                    new JcaX509ExtensionUtils().createSubjectKeyIdentifier(pair.getPublic()));
-        } catch (CertIOException | GeneralSecurityException e) {
-            throw new IllegalStateException(e);
-        }
-        return new CertificateAuthority(sign(builder, pair.getPrivate()), pair.getPrivate());
+        X509Certificate own = sign(builder(subject, validity, subject, pair.getPublic()), pair.getPrivate(), to -> {
+            var keyId = new JcaX509ExtensionUtils().createSubjectKeyIdentifier(pair.getPublic());
+            to.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
+            to.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+            to.addExtension(Extension.subjectKeyIdentifier, false, keyId);
+        });
+        return new CertificateAuthority(own, pair.getPrivate());
     }
 
     /**
@@ -115,8 +109,8 @@ public final class CertificateAuthority {
         KeyPair pair = keyPair();
         X500Name subject = subject(null);
         X509v3CertificateBuilder builder = builder(subject, validity, subject, pair.getPublic());
-        addUse(builder, Use.PEER, hosts);
-        return new KeyEntry(pair.getPrivate(), List.of(sign(builder, pair.getPrivate())));
+        X509Certificate own = sign(builder, pair.getPrivate(), to -> addUse(to, Use.PEER, hosts));
+        return new KeyEntry(pair.getPrivate(), List.of(own));
     }
 
     /** The certificate and key of this authority. */
@@ -134,33 +128,21 @@ public final class CertificateAuthority {
         KeyPair pair = keyPair();
         X500Name issuer =
                 X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
-        X509v3CertificateBuilder builder = builder(issuer, validity, subject(commonName), pair.getPublic());
-        addUse(builder, use, hosts);
-        try {
-            builder.addExtension(
-                    Extension.authorityKeyIdentifier,
-                    false,
-                    new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(certificate.getPublicKey()));
-        } catch (CertIOException | GeneralSecurityException e) {
-            throw new IllegalStateException(e);
-        }
-        return pem(sign(builder, key), pair.getPrivate());
+        X509Certificate issued = sign(builder(issuer, validity, subject(commonName), pair.getPublic()), key, to -> {
+            var keyId = new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(certificate.getPublicKey());
+            addUse(to, use, hosts);
+            to.addExtension(Extension.authorityKeyIdentifier, false, keyId);
+        });
+        return pem(issued, pair.getPrivate());
     }
 
-    private static void addUse(X509v3CertificateBuilder builder, Use use, List<String> hosts) {
-        try {
-            builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
-            builder.addExtension(Extension.extendedKeyUsage, false, use.purposes());
-            if (!hosts.isEmpty()) {
-                builder.addExtension(
-                        Extension.subjectAlternativeName,
-                        false,
-                        new GeneralNames(hosts.stream()
-                                .map(CertificateAuthority::alternativeName)
-                                .toArray(GeneralName[]::new)));
-            }
-        } catch (CertIOException e) {
-            throw new IllegalStateException(e);
+    private static void addUse(X509v3CertificateBuilder builder, Use use, List<String> hosts) throws IOException {
+        builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
+        builder.addExtension(Extension.extendedKeyUsage, false, use.purposes());
+        if (!hosts.isEmpty()) {
+            GeneralName[] names =
+                    hosts.stream().map(CertificateAuthority::alternativeName).toArray(GeneralName[]::new);
+            builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
         }
     }
 
@@ -171,9 +153,7 @@ public final class CertificateAuthority {
 
     private static X500Name subject(@Nullable String commonName) {
         X500NameBuilder name = new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.O, ORGANIZATION);
-        return commonName == null
-                ? name.build()
-                : name.addRDN(BCStyle.CN, commonName).build();
+        return (commonName == null ? name : name.addRDN(BCStyle.CN, commonName)).build();
     }
 
     private static X509v3CertificateBuilder builder(
@@ -197,13 +177,16 @@ public final class CertificateAuthority {
         }
     }
 
-    private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey by) {
+    private interface Extensions {
+        void addTo(X509v3CertificateBuilder builder) throws IOException, GeneralSecurityException;
+    }
+
+    private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey by, Extensions extensions) {
         try {
-            byte[] encoded = builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(by))
-                    .getEncoded();
-            return Pem.certificates(Pem.write("CERTIFICATE", encoded).getBytes(StandardCharsets.US_ASCII))
-                    .get(0);
-        } catch (IOException | OperatorCreationException e) {
+            extensions.addTo(builder);
+            var signer = new JcaContentSignerBuilder("SHA256withECDSA").build(by);
+            return new JcaX509CertificateConverter().getCertificate(builder.build(signer));
+        } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
             throw new IllegalStateException("the key cannot sign certificates: " + e.getMessage(), e);
         }
     }

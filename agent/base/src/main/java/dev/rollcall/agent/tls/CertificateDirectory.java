@@ -39,10 +39,8 @@ public final class CertificateDirectory {
                         + " directory for a new authority");
             }
             try {
-                return new CertificateDirectory(
-                        directory,
-                        name,
-                        CertificateAuthority.read(Files.readAllBytes(certificate), Files.readAllBytes(key)));
+                var authority = CertificateAuthority.read(Files.readAllBytes(certificate), Files.readAllBytes(key));
+                return new CertificateDirectory(directory, name, authority);
             } catch (IOException e) {
                 throw new IOException("cannot use " + certificate + " and " + key + ": " + e.getMessage(), e);
             }

@@ -3,11 +3,12 @@ package dev.rollcall.agent.tls;
 import io.netty.util.NetUtil;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
@@ -84,19 +85,14 @@ public final class CertificateNames {
     }
 
     private static List<String> alternativeNames(X509Certificate certificate, int type) {
-        List<String> names = new ArrayList<>();
         try {
-            Collection<List<?>> all = certificate.getSubjectAlternativeNames();
-            if (all != null) {
-                for (List<?> name : all) {
-                    if (name.get(0).equals(type)) {
-                        names.add(name.get(1).toString());
-                    }
-                }
-            }
+            return Stream.ofNullable(certificate.getSubjectAlternativeNames())
+                    .flatMap(Collection::stream)
+                    .filter(name -> name.get(0).equals(type))
+                    .map(name -> name.get(1).toString())
+                    .collect(Collectors.toList());
         } catch (CertificateParsingException e) {
-            // A name that cannot be read is valid for no host.
+            return List.of(); // a name that cannot be read is valid for no host
         }
-        return names;
     }
 }

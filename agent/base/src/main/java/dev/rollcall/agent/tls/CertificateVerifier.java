@@ -47,13 +47,10 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
                 && (name == null || !verification.allowedNames().contains(name))) {
             throw refused(side, "common name '" + (name == null ? "" : name) + "' is not allowed");
         }
-        if (!verification.allowedHosts().isEmpty()
-                && verification.allowedHosts().stream()
-                        .noneMatch(host -> CertificateNames.isValidFor(chain[0], host))) {
+        var hosts = verification.allowedHosts();
+        if (!hosts.isEmpty() && hosts.stream().noneMatch(host -> CertificateNames.isValidFor(chain[0], host))) {
             throw refused(
-                    side,
-                    chain[0].getSubjectX500Principal() + " is valid for none of the allowed hosts "
-                            + verification.allowedHosts());
+                    side, chain[0].getSubjectX500Principal() + " is valid for none of the allowed hosts " + hosts);
         }
     }
 
@@ -83,10 +80,8 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
                     failure);
         }
         if (cause.getCause() != null && (reason == BasicReason.EXPIRED || reason == BasicReason.NOT_YET_VALID)) {
-            return new RefusedException(
-                    which + " has expired or is not yet valid: "
-                            + cause.getCause().getMessage(),
-                    failure);
+            String when = cause.getCause().getMessage();
+            return new RefusedException(which + " has expired or is not yet valid: " + when, failure);
         }
         return failure;
     }

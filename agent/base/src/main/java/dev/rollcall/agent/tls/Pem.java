@@ -10,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
-import java.security.cert.CRL;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
@@ -19,6 +18,7 @@ import java.util.List;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.crypto.params.AsymmetricKeyParameter;
 import org.bouncycastle.crypto.params.ECPrivateKeyParameters;
 import org.bouncycastle.crypto.params.ECPublicKeyParameters;
@@ -48,12 +48,10 @@ public final class Pem {
     /** All certificates; at least one. */
     static List<X509Certificate> certificates(byte[] content) throws IOException {
         return parse(content, pem -> {
-            CertificateFactory factory = CertificateFactory.getInstance("X.509");
             List<X509Certificate> certificates = new ArrayList<>();
             for (Object object : objects(pem)) {
                 if (object instanceof X509CertificateHolder holder) {
-                    certificates.add((X509Certificate)
-                            factory.generateCertificate(new ByteArrayInputStream(holder.getEncoded())));
+                    certificates.add(new JcaX509CertificateConverter().getCertificate(holder));
                 }
             }
             if (certificates.isEmpty()) {
@@ -129,15 +127,12 @@ public final class Pem {
     /** All revocation lists, in PEM or DER; at least one. */
     static List<X509CRL> revocationLists(byte[] content) throws IOException {
         return parse(content, encoded -> {
-            List<X509CRL> lists = new ArrayList<>();
-            for (CRL list : CertificateFactory.getInstance("X.509")
-                    .generateCRLs(new ByteArrayInputStream(TextFile.pem(encoded)))) {
-                lists.add((X509CRL) list);
-            }
+            var in = new ByteArrayInputStream(TextFile.pem(encoded));
+            var lists = CertificateFactory.getInstance("X.509").generateCRLs(in);
             if (lists.isEmpty()) {
                 throw new IOException("there is no revocation list in it (-----BEGIN X509 CRL-----)");
             }
-            return lists;
+            return lists.stream().map(X509CRL.class::cast).toList();
         });
     }
 

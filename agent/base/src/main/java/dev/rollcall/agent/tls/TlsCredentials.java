@@ -82,7 +82,11 @@ public final class TlsCredentials {
             @Nullable KeyEntry client,
             Trust trust,
             @Nullable SslContext serverContext,
-            @Nullable ServerSSLOptions serverOptions) {}
+            @Nullable ServerSSLOptions serverOptions) {
+        Stream<KeyEntry> ownKeys() {
+            return Stream.of(server, client).flatMap(Stream::ofNullable);
+        }
+    }
 
     private TlsCredentials(String name, TlsSettings settings, Source source) throws IOException {
         this.name = name;
@@ -154,17 +158,16 @@ public final class TlsCredentials {
         }
         if (Instant.now().isAfter(nextWarning)) {
             nextWarning = Instant.now().plus(WARNING_INTERVAL);
-            warnOfExpiry();
+            expiring().forEach(this::warnOfExpiry);
         }
     }
 
-    private void warnOfExpiry() {
-        expiring()
-                .forEach(entry -> LOG.warn(
-                        "{}: the certificate of {} expires at {}: replace its file, no restart is needed",
-                        name,
-                        entry.chain().get(0).getSubjectX500Principal(),
-                        entry.expiry()));
+    private void warnOfExpiry(KeyEntry entry) {
+        LOG.warn(
+                "{}: the certificate of {} expires at {}: replace its file, no restart is needed",
+                name,
+                entry.chain().get(0).getSubjectX500Principal(),
+                entry.expiry());
     }
 
     /** Whether an own certificate has to be replaced soon, or has expired. */
@@ -173,11 +176,7 @@ public final class TlsCredentials {
     }
 
     private Stream<KeyEntry> expiring() {
-        Loaded now = loaded;
-        return Stream.of(now.server(), now.client())
-                .flatMap(Stream::ofNullable)
-                .distinct()
-                .filter(TlsCredentials::expiresSoon);
+        return loaded.ownKeys().distinct().filter(TlsCredentials::expiresSoon);
     }
 
     private static boolean expiresSoon(KeyEntry entry) {
@@ -193,9 +192,7 @@ public final class TlsCredentials {
 
     /** Days until the first own certificate expires; negative if one has expired, NaN if there is none. */
     public double daysUntilExpiry() {
-        Loaded now = loaded;
-        return Stream.of(now.server(), now.client())
-                .flatMap(Stream::ofNullable)
+        return loaded.ownKeys()
                 .mapToDouble(
                         entry -> Duration.between(Instant.now(), entry.expiry()).toSeconds() / 86_400.0)
                 .min()

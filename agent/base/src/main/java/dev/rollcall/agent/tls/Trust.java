@@ -50,11 +50,8 @@ record Trust(X509ExtendedTrustManager authorities, Set<BigInteger> revoked, Inst
             if (!now.isBefore(from) && !now.isAfter(to)) {
                 valid.add(authority);
             } else if (authorities != null) {
-                LOG.warn(
-                        "{} is not trusted now: it is valid from {} to {}",
-                        authority.getSubjectX500Principal(),
-                        from,
-                        to);
+                var subject = authority.getSubjectX500Principal();
+                LOG.warn("{} is not trusted now: it is valid from {} to {}", subject, from, to);
             }
             Instant change = now.isBefore(from) ? from : to;
             end = !now.isAfter(change) && change.isBefore(end) ? change : end;

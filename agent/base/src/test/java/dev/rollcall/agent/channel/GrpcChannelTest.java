@@ -34,7 +34,7 @@ class GrpcChannelTest {
     private final EmbeddedChannel client = new EmbeddedChannel(new ChannelInitializer<EmbeddedChannel>() {
         @Override
         protected void initChannel(EmbeddedChannel connecting) {
-            channel = new GrpcChannel(connecting, "host:1", ready);
+            channel = new GrpcChannel(connecting, "host:1", ready, null);
         }
     });
 
