@@ -17,12 +17,11 @@ final class CallFrames extends Http2FrameAdapter {
     private final ControlFrameLimiter controlFrames;
     private boolean settingsAcknowledged;
 
-    CallFrames(GrpcConnection connection, GrpcConnection.Parts parts, ConnectionLimits limits) {
+    CallFrames(GrpcConnection connection, GrpcConnection.Parts parts) {
         this.connection = connection;
         this.gate = parts.gate();
         this.limiter = parts.limiter();
-        this.controlFrames = new ControlFrameLimiter(
-                limits.maxControlFramesPerSecond(), limits.keepalive().minTimeMs());
+        this.controlFrames = new ControlFrameLimiter(parts.limits());
     }
 
     @Override

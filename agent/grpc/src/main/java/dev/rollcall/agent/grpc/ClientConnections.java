@@ -111,31 +111,26 @@ public final class ClientConnections {
 
     private void closeIdleIfCrowded(EventLoop loop) {
         if (excess() > 0 && closingIdle.compareAndSet(false, true)) {
-            var unused = loop.schedule(
-                    () -> {
-                        closeIdle(excess());
-                        closingIdle.set(false);
-                        closeIdleIfCrowded(loop);
-                    },
-                    IDLE_MS,
-                    TimeUnit.MILLISECONDS);
+            var unused = loop.schedule(() -> closeIdle(loop), IDLE_MS, TimeUnit.MILLISECONDS);
         }
     }
 
-    /** Closes at most so many connections, those that have had no call for longest. */
-    private void closeIdle(long count) {
+    /** Closes the excess connections, those that have had no call for longest. */
+    private void closeIdle(EventLoop loop) {
         record Idle(ConnectionTimeouts connection, long nanos) {}
         long now = System.nanoTime();
         List<Idle> idle = all.stream()
                 .map(connection -> new Idle(connection, connection.idleNanos(now)))
                 .filter(one -> one.nanos() >= TimeUnit.MILLISECONDS.toNanos(IDLE_MS))
                 .sorted(Comparator.comparingLong(Idle::nanos).reversed())
-                .limit(Math.max(0, count))
+                .limit(Math.max(0, excess()))
                 .toList();
         if (!idle.isEmpty()) {
             log.warn("{} client connections of at most {}: closing {} without a call", open(), max, idle.size());
             idle.forEach(one -> one.connection().closeIfIdle());
         }
+        closingIdle.set(false);
+        closeIdleIfCrowded(loop);
     }
 
     /** Vert.x has opened an HTTP connection on what is being read. */

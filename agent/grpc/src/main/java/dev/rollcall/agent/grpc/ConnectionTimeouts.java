@@ -112,10 +112,9 @@ final class ConnectionTimeouts extends ChannelInboundHandlerAdapter {
 
     /** Stops the timer: the client waits for the server, and cannot be sent a PING yet. */
     void stop() {
-        Future<?> running = timer;
-        timer = null;
-        if (running != null) {
-            running.cancel(false);
+        if (timer != null) {
+            timer.cancel(false);
+            timer = null;
         }
     }
 
@@ -145,21 +144,18 @@ final class ConnectionTimeouts extends ChannelInboundHandlerAdapter {
         if (!plainHttp2) {
             plainHttp2 = true;
             context().pipeline().addAfter(context().name(), null, new OutboundBuffer(account));
-            startPings(() -> {
-                var unused = connection.ping(Buffer.buffer(new byte[Long.BYTES]));
-            });
+            startPings(() -> connection.ping(Buffer.buffer(new byte[Long.BYTES])));
         }
     }
 
     private void checkActivity() {
         long leftNanos = readNanos + intervalNanos - System.nanoTime();
-        Runnable sendPing = ping;
-        if (leftNanos > 0 || sendPing == null) {
+        if (leftNanos > 0 || ping == null) {
             schedule(leftNanos, this::checkActivity);
             return;
         }
         long sentNanos = System.nanoTime();
-        sendPing.run();
+        ping.run();
         schedule(timeoutNanos, () -> {
             if (readNanos - sentNanos < 0) {
                 closeNow();
@@ -170,9 +166,8 @@ final class ConnectionTimeouts extends ChannelInboundHandlerAdapter {
     }
 
     private void checkRequest() {
-        HttpServerRequest last = request;
-        long limitNanos = last != null && calls == 0 ? requestNanos * NEXT_REQUEST_FACTOR : requestNanos;
-        boolean responding = last != null && calls > 0 && last.isEnded();
+        long limitNanos = request != null && calls == 0 ? requestNanos * NEXT_REQUEST_FACTOR : requestNanos;
+        boolean responding = request != null && calls > 0 && request.isEnded();
         long leftNanos = responding ? limitNanos : waitingSinceNanos + limitNanos - System.nanoTime();
         if (leftNanos > 0) {
             schedule(Math.min(leftNanos, requestNanos), this::checkRequest);

@@ -22,10 +22,9 @@ final class ControlFrameLimiter {
     private boolean pinged;
     private int strikes;
 
-    /** @param minIntervalMs of the pings of a client that has calls open */
-    ControlFrameLimiter(int maxPerSecond, long minIntervalMs) {
-        this.maxPerSecond = maxPerSecond;
-        this.minIntervalNanos = TimeUnit.MILLISECONDS.toNanos(minIntervalMs);
+    ControlFrameLimiter(ConnectionLimits limits) {
+        this.maxPerSecond = limits.maxControlFramesPerSecond();
+        this.minIntervalNanos = TimeUnit.MILLISECONDS.toNanos(limits.keepalive().minTimeMs());
     }
 
     /**

@@ -95,7 +95,8 @@ final class EventLoopLimiter {
 
         @Override
         public void whenAvailable(Runnable task) {
-            whenMemory(task);
+            waiting.add(task);
+            checkLater();
         }
 
         /** @param reset ends the calls that hold memory instead of the whole connection, and then runs the given task */
@@ -138,11 +139,15 @@ final class EventLoopLimiter {
 
     /** Whether another call may begin; if not, it is counted as refused. */
     boolean acceptsCall() {
-        if (openCalls.get() < maxOpenCalls) {
-            return true;
+        return acceptsIf(openCalls.get() < maxOpenCalls);
+    }
+
+    /** Returns the condition, and counts a refusal if it is false. */
+    boolean acceptsIf(boolean condition) {
+        if (!condition) {
+            countRefusal();
         }
-        countRefusal();
-        return false;
+        return condition;
     }
 
     void callOpened() {
@@ -188,12 +193,6 @@ final class EventLoopLimiter {
         closeStalled(all.connectionBytes() - limit);
         checkLater();
         return all.connectionBytes() < limit;
-    }
-
-    /** Runs a task once there is memory for responses. */
-    void whenMemory(Runnable task) {
-        waiting.add(task);
-        checkLater();
     }
 
     private void resume() {

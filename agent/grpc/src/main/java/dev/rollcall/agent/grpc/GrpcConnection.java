@@ -3,8 +3,8 @@ package dev.rollcall.agent.grpc;
 import dev.rollcall.net.GrpcStatus;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.codec.http2.AbstractHttp2ConnectionHandlerBuilder;
 import io.netty.handler.codec.http2.DefaultHttp2Connection;
@@ -21,6 +21,7 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.handler.codec.http2.Http2StreamVisitor;
 import io.netty.handler.codec.http2.UniformStreamByteDistributor;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.EventExecutor;
@@ -67,12 +68,9 @@ final class GrpcConnection extends Http2ConnectionHandler {
     }
 
     private final Context context;
-    private final DecodeQueue turns;
-    private final ReadinessGate gate;
+    private final Parts parts;
     private final EventLoopLimiter limiter;
     private final EventLoopLimiter.Account account;
-    private final ConnectionTimeouts timeouts;
-    private final @Nullable String commonName;
     private final Http2Connection.PropertyKey callKey = connection().newKey();
     private final Queue<ByteBuf> received = new ArrayDeque<>();
     private final Set<ServerCall> unwritable = new LinkedHashSet<>();
@@ -98,6 +96,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
      * @param commonName of the verified client certificate; null if there is none
      */
     record Parts(
+            ConnectionLimits limits,
             DecodeQueue turns,
             ReadinessGate gate,
             EventLoopLimiter limiter,
@@ -105,42 +104,32 @@ final class GrpcConnection extends Http2ConnectionHandler {
             @Nullable String commonName) {}
 
     private GrpcConnection(
-            Http2ConnectionDecoder decoder,
-            Http2ConnectionEncoder encoder,
-            Http2Settings settings,
-            Parts parts,
-            ConnectionLimits limits) {
+            Http2ConnectionDecoder decoder, Http2ConnectionEncoder encoder, Http2Settings settings, Parts parts) {
         super(decoder, encoder, settings);
-        this.turns = parts.turns();
-        this.context = turns.context();
-        this.gate = parts.gate();
+        this.parts = parts;
+        this.context = parts.turns().context();
         this.limiter = parts.limiter();
-        this.timeouts = parts.timeouts();
-        this.commonName = parts.commonName();
-        this.account = timeouts.account();
-        decoder.frameListener(new CallFrames(this, parts, limits));
+        this.account = parts.timeouts().account();
+        decoder.frameListener(new CallFrames(this, parts));
         connection().addListener(new Streams());
         // The buffer of an incomplete frame otherwise grows by 16 reads, up to 1 MiB, before its read bytes are
         // discarded.
         setDiscardAfterReads(1);
     }
 
-    static GrpcConnection create(Parts parts, ConnectionLimits limits) {
-        return new Builder(parts, limits).build();
+    static GrpcConnection create(Parts parts) {
+        return new Builder(parts).build();
     }
 
     private static final class Builder extends AbstractHttp2ConnectionHandlerBuilder<GrpcConnection, Builder> {
         private final Parts parts;
-        private final ConnectionLimits limits;
 
-        Builder(Parts parts, ConnectionLimits limits) {
+        Builder(Parts parts) {
             this.parts = parts;
-            this.limits = limits;
+            ConnectionLimits limits = parts.limits();
             Http2Connection connection = new DefaultHttp2Connection(true);
-            connection
-                    .remote()
-                    .flowController(new DefaultHttp2RemoteFlowController(
-                            connection, new UniformStreamByteDistributor(connection)));
+            var distributor = new UniformStreamByteDistributor(connection);
+            connection.remote().flowController(new DefaultHttp2RemoteFlowController(connection, distributor));
             connection(connection);
             initialSettings(limits.http2Settings(parts.limiter().streamWindowBytes()));
             decoderEnforceMaxRstFramesPerWindow(limits.maxControlFramesPerSecond(), 1);
@@ -156,7 +145,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
         @Override
         protected GrpcConnection build(
                 Http2ConnectionDecoder decoder, Http2ConnectionEncoder encoder, Http2Settings settings) {
-            return new GrpcConnection(decoder, encoder, settings, parts, limits);
+            return new GrpcConnection(decoder, encoder, settings, parts);
         }
     }
 
@@ -167,20 +156,17 @@ final class GrpcConnection extends Http2ConnectionHandler {
         channel = added;
         remoteAddress = text(added.channel().remoteAddress());
         super.handlerAdded(added);
-        timeouts.startPings(() -> sendPing(0));
-        decoder()
-                .flowController()
-                .incrementWindowSize(
-                        connection().connectionStream(),
-                        ConnectionLimits.CONNECTION_WINDOW_BYTES - Http2CodecUtil.DEFAULT_WINDOW_SIZE);
+        parts.timeouts().startPings(() -> sendPing(0));
+        int moreBytes = ConnectionLimits.CONNECTION_WINDOW_BYTES - Http2CodecUtil.DEFAULT_WINDOW_SIZE;
+        decoder().flowController().incrementWindowSize(connection().connectionStream(), moreBytes);
     }
 
     @Override
     public void channelRead(ChannelHandlerContext from, Object message) {
         received.add((ByteBuf) message);
         if (received.size() == 1) {
-            turns.add(from.executor(), this::decodeReceived);
-        } else if (turns.isBehind()) {
+            parts.turns().add(from.executor(), this::decodeReceived);
+        } else if (parts.turns().isBehind()) {
             pause();
         }
     }
@@ -191,7 +177,6 @@ final class GrpcConnection extends Http2ConnectionHandler {
     }
 
     private void decodeReceived() {
-        ChannelConfig config = channel().channel().config();
         long beganNanos = System.nanoTime();
         inContext = true;
         try {
@@ -206,7 +191,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
             if (!inactive) {
                 if (paused) {
                     paused = false;
-                    config.setAutoRead(channel().channel().isWritable());
+                    channel().channel().config().setAutoRead(channel().channel().isWritable());
                 }
                 super.channelReadComplete(channel());
                 resumeCalls();
@@ -223,7 +208,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
     /** An event loop runs up to 64 queued tasks before it reads from its connections again, but scheduled ones only after that. */
     private void decodeAfterOtherConnections() {
         EventExecutor loop = channel().executor();
-        var unused = loop.schedule(() -> turns.add(loop, this::decodeReceived), 0, TimeUnit.NANOSECONDS);
+        var unused = loop.schedule(() -> parts.turns().add(loop, this::decodeReceived), 0, TimeUnit.NANOSECONDS);
     }
 
     private void releaseReceived() {
@@ -269,16 +254,11 @@ final class GrpcConnection extends Http2ConnectionHandler {
     }
 
     private void sendPing(long data) {
-        var unused = encoder().writePing(channel(), false, data, channel().newPromise());
+        var unused = encoder().writePing(channel(), false, data, promise());
     }
 
     private void sendGoAway(int lastStreamId) {
-        var unused = goAway(
-                channel(),
-                lastStreamId,
-                Http2Error.NO_ERROR.code(),
-                Unpooled.EMPTY_BUFFER,
-                channel().newPromise());
+        var unused = goAway(channel(), lastStreamId, Http2Error.NO_ERROR.code(), Unpooled.EMPTY_BUFFER, promise());
     }
 
     /**
@@ -306,7 +286,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
     }
 
     private void closeIfDrained() {
-        if (drain == Drain.ACKNOWLEDGED && !inactive && !hasUnfinishedCalls()) {
+        if (drain == Drain.ACKNOWLEDGED && !inactive && allStreams(this::isFinished)) {
             drain = Drain.COMPLETE;
             channel().executor().execute(() -> {
                 sendGoAway(connection().remote().lastStreamCreated());
@@ -315,9 +295,10 @@ final class GrpcConnection extends Http2ConnectionHandler {
         }
     }
 
-    private boolean hasUnfinishedCalls() {
+    /** Visits the active streams as long as the visitor returns true, and returns whether it always has. */
+    private boolean allStreams(Http2StreamVisitor visitor) {
         try {
-            return connection().forEachActiveStream(this::isFinished) != null;
+            return connection().forEachActiveStream(visitor) == null;
         } catch (Http2Exception e) {
             throw new IllegalStateException(e);
         }
@@ -336,6 +317,10 @@ final class GrpcConnection extends Http2ConnectionHandler {
         return Objects.requireNonNull(channel, "not in a pipeline yet");
     }
 
+    private ChannelPromise promise() {
+        return channel().newPromise();
+    }
+
     // The calls.
 
     /** The call of a stream; null if it was refused. */
@@ -348,13 +333,12 @@ final class GrpcConnection extends Http2ConnectionHandler {
         ServerCall call = new ServerCall(this, stream, reader, timeoutMs);
         stream.setProperty(callKey, call);
         limiter.callOpened();
-        timeouts.callBegins();
+        parts.timeouts().callBegins();
         return call;
     }
 
     void reset(Http2Stream stream, Http2Error error) {
-        var unused = encoder()
-                .writeRstStream(channel(), stream.id(), error.code(), channel().newPromise());
+        var unused = encoder().writeRstStream(channel(), stream.id(), error.code(), promise());
     }
 
     /** The client may have set the size of its header table. */
@@ -376,17 +360,13 @@ final class GrpcConnection extends Http2ConnectionHandler {
 
     private List<ServerCall> calls() {
         List<ServerCall> calls = new ArrayList<>();
-        try {
-            connection().forEachActiveStream(stream -> {
-                ServerCall call = call(stream);
-                if (call != null) {
-                    calls.add(call);
-                }
-                return true;
-            });
-        } catch (Http2Exception e) {
-            throw new IllegalStateException(e);
-        }
+        allStreams(stream -> {
+            ServerCall call = call(stream);
+            if (call != null) {
+                calls.add(call);
+            }
+            return true;
+        });
         return calls;
     }
 
@@ -416,7 +396,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
             ServerCall call = call(stream);
             if (call != null) {
                 limiter.callClosed();
-                timeouts.callEnds();
+                parts.timeouts().callEnds();
                 if (inContext || call.isClosed()) {
                     call.streamClosed();
                 } else {
@@ -441,7 +421,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
 
     @Nullable
     String commonName() {
-        return commonName;
+        return parts.commonName();
     }
 
     Vertx vertx() {
@@ -472,7 +452,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
     /** Counts a call that is refused for lack of memory, and returns its status. */
     GrpcStatus refusal() {
         limiter.countRefusal();
-        return Objects.requireNonNull(gate.service()).overloaded();
+        return Objects.requireNonNull(parts.gate().service()).overloaded();
     }
 
     void markShared() {
@@ -485,12 +465,6 @@ final class GrpcConnection extends Http2ConnectionHandler {
         }
     }
 
-    /** Resets a stream for lack of memory. Its unsent responses are dropped. */
-    void evict(Http2Stream stream) {
-        limiter.countRefusal();
-        reset(stream, Http2Error.CANCEL);
-    }
-
     /** Refuses the large requests of this connection that wait for memory. */
     void refuseWaitingRequests() {
         calls().stream().filter(ServerCall::isWaitingForMemory).forEach(ServerCall::refuse);
@@ -500,9 +474,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
         responded = true;
         ByteBuf frame = canSendEncodedHeaders(stream) ? GrpcHeaders.encoded(headers, stream.id()) : null;
         if (frame == null) {
-            var unused = encoder()
-                    .writeHeaders(
-                            channel(), stream.id(), headers, 0, last, channel().newPromise());
+            var unused = encoder().writeHeaders(channel(), stream.id(), headers, 0, last, promise());
             return;
         }
         var unused = channel().write(frame, channel().voidPromise());
@@ -543,10 +515,8 @@ final class GrpcConnection extends Http2ConnectionHandler {
                     && channel().channel().isWritable()) {
                 flow.incrementWindowSize(stream, -bytes);
                 flow.incrementWindowSize(whole, -bytes);
-                var unused = channel()
-                        .write(
-                                ResponseMessage.frame(stream.id(), response),
-                                channel().voidPromise());
+                ByteBuf frame = ResponseMessage.frame(stream.id(), response);
+                var unused = channel().write(frame, channel().voidPromise());
                 return;
             }
         } catch (Http2Exception e) {
@@ -614,7 +584,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
     private void awaitMemory() {
         if (!memoryAwaited && !inactive && !unwritable.isEmpty() && !limiter.hasMemoryForResponse()) {
             memoryAwaited = true;
-            limiter.whenMemory(() -> {
+            account.whenAvailable(() -> {
                 memoryAwaited = false;
                 context.runOnContext(v -> resumeCalls());
             });

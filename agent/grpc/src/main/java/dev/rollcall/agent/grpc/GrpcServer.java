@@ -21,8 +21,8 @@ import io.vertx.core.net.TcpOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicIntegerArray;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,7 +70,7 @@ public final class GrpcServer {
     /** Has the context on which each event loop serves its gRPC connections. */
     private final ThreadLocal<DecodeQueue> turns;
 
-    private final AtomicIntegerArray ports;
+    private final List<SocketAddress> addresses;
     private String deployment = "";
 
     private GrpcServer(
@@ -86,7 +86,7 @@ public final class GrpcServer {
         this.http = new HttpRequestLimiter(connections, http);
         this.turns = ThreadLocal.withInitial(() -> new DecodeQueue(vertx.getOrCreateContext()));
         this.acceptHandler = new AcceptHandler(connections, this::initialize);
-        this.ports = new AtomicIntegerArray(config.addresses().size());
+        this.addresses = new CopyOnWriteArrayList<>(config.addresses());
     }
 
     /**
@@ -120,13 +120,7 @@ public final class GrpcServer {
 
     /** Where it listens, with the actual ports. */
     public List<SocketAddress> addresses() {
-        List<SocketAddress> actual = new ArrayList<>();
-        for (int i = 0; i < config.addresses().size(); i++) {
-            SocketAddress address = config.addresses().get(i);
-            actual.add(
-                    address.isDomainSocket() ? address : SocketAddress.inetSocketAddress(ports.get(i), address.host()));
-        }
-        return actual;
+        return List.copyOf(addresses);
     }
 
     /** Stops listening and closes every connection. Further calls do nothing. */
@@ -148,12 +142,9 @@ public final class GrpcServer {
             tls.addTo(pipeline);
         }
         pipeline.addLast(timeouts);
+        var settings = config.limits().http2Settings(connections.limiter().streamWindowBytes());
         pipeline.addLast(new ProtocolDetector(
-                config.limits(),
-                connections.limiter().streamWindowBytes(),
-                gate,
-                timeouts,
-                (detector, sentSettings) -> addGrpcHandlers(detector, sentSettings, timeouts)));
+                settings, gate, timeouts, (detector, sent) -> addGrpcHandlers(detector, sent, timeouts)));
         connections.opened(channel, timeouts);
     }
 
@@ -164,9 +155,8 @@ public final class GrpcServer {
         ChannelPipeline pipeline = detector.pipeline();
         ServerTls tls = config.tls();
         String commonName = tls == null ? null : tls.userName(pipeline);
-        GrpcConnection connection = GrpcConnection.create(
-                new GrpcConnection.Parts(turns.get(), gate, connections.limiter(), timeouts, commonName),
-                config.limits());
+        GrpcConnection connection = GrpcConnection.create(new GrpcConnection.Parts(
+                config.limits(), turns.get(), gate, connections.limiter(), timeouts, commonName));
         String last = OUTBOUND_BUFFER;
         pipeline.addAfter(detector.name(), last, new OutboundBuffer(timeouts.account()));
         if (sentSettings > 0) {
@@ -227,18 +217,22 @@ public final class GrpcServer {
             context.put(ClientConnections.class, connections);
             List<Future<HttpServer>> listening = new ArrayList<>();
             for (int i = 0; i < config.addresses().size(); i++) {
-                int index = i;
-                SocketAddress address = config.addresses().get(i);
-                HttpServer server = vertx.createHttpServer(httpConfig())
-                        .connectionHandler(connections::openedHttp)
-                        .requestHandler(http);
-                servers.add(server);
-                listening.add((address.isDomainSocket() || address.port() != 0
-                                ? server.listen(address)
-                                : server.listen(freePort - i, address.host()))
-                        .onSuccess(bound -> ports.set(index, bound.actualPort())));
+                listening.add(listenAt(i));
             }
             return Future.all(listening);
+        }
+
+        private Future<HttpServer> listenAt(int index) {
+            SocketAddress address = config.addresses().get(index);
+            HttpServer server = vertx.createHttpServer(httpConfig());
+            servers.add(server.connectionHandler(connections::openedHttp).requestHandler(http));
+            if (address.isDomainSocket()) {
+                return server.listen(address);
+            }
+            var listening =
+                    address.port() != 0 ? server.listen(address) : server.listen(freePort - index, address.host());
+            return listening.onSuccess(
+                    bound -> addresses.set(index, SocketAddress.inetSocketAddress(bound.actualPort(), address.host())));
         }
 
         /** Plain HTTP requests that are being served are finished. */

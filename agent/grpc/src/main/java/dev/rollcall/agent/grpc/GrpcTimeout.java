@@ -6,6 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the {@code grpc-timeout} header: at most 8 digits and a unit. Source: gRPC over HTTP/2, "Requests". */
 public final class GrpcTimeout {
+    static final GrpcStatus EXCEEDED = new GrpcStatus(GrpcStatus.DEADLINE_EXCEEDED, "context deadline exceeded");
+
     private static final int DIGITS_MAX = 8;
     private static final long MALFORMED = -1;
 
@@ -34,9 +36,7 @@ public final class GrpcTimeout {
         boolean over = value.length() > 1
                 && unit(value.charAt(value.length() - 1)) != null
                 && value.chars().limit(value.length() - 1L).allMatch(c -> c == '0');
-        return over
-                ? new GrpcStatus(GrpcStatus.DEADLINE_EXCEEDED, "context deadline exceeded")
-                : new GrpcStatus(GrpcStatus.INTERNAL, "malformed grpc-timeout: \"" + value + "\"");
+        return over ? EXCEEDED : new GrpcStatus(GrpcStatus.INTERNAL, "malformed grpc-timeout: \"" + value + "\"");
     }
 
     private static @Nullable TimeUnit unit(char letter) {

@@ -56,9 +56,8 @@ final class HttpRequestLimiter implements Handler<HttpServerRequest> {
             if (connection.isRestricted()) {
                 request.response().putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
             }
-            request.response()
-                    .bodyEndHandler(ended -> run(
-                            context, connection.isRestricted() ? request.connection()::close : connection::callEnds));
+            Runnable onEnd = connection.isRestricted() ? request.connection()::close : connection::callEnds;
+            request.response().bodyEndHandler(ended -> run(context, onEnd));
             serve(request);
             return;
         }
@@ -66,13 +65,8 @@ final class HttpRequestLimiter implements Handler<HttpServerRequest> {
         EventLoopLimiter limiter = connections.limiter();
         // One probe for each connection is bounded by the limit of connections.
         boolean probe = !connection.hasCalls() && ProbeConnection.isProbe(request.path());
-        if (!probe && !limiter.acceptsCall()) {
-            refuse(request);
-            return;
-        }
         int bodyBytes = WITHOUT_BODY.contains(request.method()) ? 0 : MAX_BODY_BYTES;
-        if (!probe && (bodyBytes > 0 ? !limiter.hasMemoryForRequest() : !limiter.hasMemoryForResponse())) {
-            limiter.countRefusal();
+        if (!probe && !(limiter.acceptsCall() && limiter.acceptsIf(hasMemory(limiter, bodyBytes)))) {
             refuse(request);
             return;
         }
@@ -89,16 +83,18 @@ final class HttpRequestLimiter implements Handler<HttpServerRequest> {
         serve(request);
     }
 
+    private static boolean hasMemory(EventLoopLimiter limiter, int bodyBytes) {
+        return bodyBytes > 0 ? limiter.hasMemoryForRequest() : limiter.hasMemoryForResponse();
+    }
+
     /** gRPC calls need HTTP/2, and a connection that did not begin with another request. */
     private void serve(HttpServerRequest request) {
         String type = request.getHeader(HttpHeaders.CONTENT_TYPE);
         if (type == null || !type.startsWith(RequestHeaders.GRPC)) {
             handler.handle(request);
         } else {
-            boolean http2 = request.version() == HttpVersion.HTTP_2;
-            request.response()
-                    .setStatusCode(http2 ? MISDIRECTED_REQUEST : UNSUPPORTED_MEDIA_TYPE)
-                    .end();
+            int status = request.version() == HttpVersion.HTTP_2 ? MISDIRECTED_REQUEST : UNSUPPORTED_MEDIA_TYPE;
+            request.response().setStatusCode(status).end();
         }
     }
 
@@ -143,14 +139,12 @@ final class HttpRequestLimiter implements Handler<HttpServerRequest> {
     /** An HTTP/2 request whose stream is open; on its event loop. */
     private static final class OpenRequest {
         private final EventLoopLimiter limiter;
-        private final EventLoopLimiter.Account account;
         private final ConnectionTimeouts connection;
         private long bytes;
         private boolean closed;
 
         OpenRequest(EventLoopLimiter limiter, ConnectionTimeouts connection) {
             this.limiter = limiter;
-            this.account = connection.account();
             this.connection = connection;
             limiter.callOpened();
             connection.callBegins();
@@ -159,7 +153,7 @@ final class HttpRequestLimiter implements Handler<HttpServerRequest> {
         void hold(long more) {
             if (!closed && more > 0) {
                 bytes += more;
-                account.hold(more);
+                connection.account().hold(more);
             }
         }
 
@@ -167,7 +161,7 @@ final class HttpRequestLimiter implements Handler<HttpServerRequest> {
             closed = true;
             limiter.callClosed();
             connection.callEnds();
-            account.release(bytes);
+            connection.account().release(bytes);
         }
     }
 }

@@ -32,16 +32,12 @@ final class MessageDeframer {
     private int partialBytes;
 
     /** A message that is refused. */
-    static final class RefusedMessage extends Exception {
-        private final transient GrpcStatus status;
+    static final class RefusedMessage extends RuntimeException {
+        final transient GrpcStatus status;
 
         RefusedMessage(int code, String message) {
             super(message, null, false, false);
             status = new GrpcStatus(code, message);
-        }
-
-        GrpcStatus status() {
-            return status;
         }
     }
 
@@ -60,8 +56,8 @@ final class MessageDeframer {
         return encoding.equals(IDENTITY) || encoding.equals(GZIP);
     }
 
-    /** Reads on; returns the next message, or null if it is not complete yet. */
-    byte @Nullable [] next(ByteBuf data) throws RefusedMessage {
+    /** Reads on; returns the next message, or null if it is not complete yet. Throws {@link RefusedMessage}. */
+    byte @Nullable [] next(ByteBuf data) {
         if (prefixBytes < PREFIX_BYTES) {
             int more = Math.min(PREFIX_BYTES - prefixBytes, data.readableBytes());
             data.readBytes(prefix, prefixBytes, more);
@@ -111,7 +107,7 @@ final class MessageDeframer {
         return part;
     }
 
-    private byte[] decompress(byte[] message) throws RefusedMessage {
+    private byte[] decompress(byte[] message) {
         if (!GZIP.equals(encoding)) {
             throw new RefusedMessage(GrpcStatus.INTERNAL, "grpc: compressed flag set with identity or empty encoding");
         }
@@ -162,8 +158,7 @@ final class MessageDeframer {
 
     /** Memory held by a message that is not complete. */
     int heldBytes() {
-        byte[] part = partial;
-        return part == null ? 0 : part.length;
+        return partial == null ? 0 : partial.length;
     }
 
     /** Releases that memory. */

@@ -56,14 +56,12 @@ final class OutboundBuffer extends ChannelDuplexHandler {
             int bytes = buffer.readableBytes();
             hold(context.write(buffer), bytes);
         } else {
-            ByteBuf out = joined;
-            if (out == null) {
-                out = context.alloc().buffer(INITIAL_BYTES);
-                joined = out;
+            if (joined == null) {
+                joined = context.alloc().buffer(INITIAL_BYTES);
             }
-            out.writeBytes(buffer);
+            joined.writeBytes(buffer);
             buffer.release();
-            if (out.readableBytes() >= MAX_BYTES) {
+            if (joined.readableBytes() >= MAX_BYTES) {
                 writeJoined(context);
             }
         }
@@ -111,13 +109,12 @@ final class OutboundBuffer extends ChannelDuplexHandler {
     @Override
     public void close(ChannelHandlerContext context, ChannelPromise promise) {
         flushNow(context);
-        ChannelFuture last = lastWrite;
-        if (last == null || last.isDone()) {
+        if (lastWrite == null || lastWrite.isDone()) {
             closeNow(context, promise);
             return;
         }
         context.channel().config().setAutoRead(false);
-        last.addListener(sent -> closeNow(context, promise));
+        lastWrite.addListener(sent -> closeNow(context, promise));
         var unused =
                 context.executor().schedule(() -> closeNow(context, promise), CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
     }
@@ -144,10 +141,9 @@ final class OutboundBuffer extends ChannelDuplexHandler {
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
-        ByteBuf rest = joined;
-        joined = null;
-        if (rest != null) {
-            rest.release();
+        if (joined != null) {
+            joined.release();
+            joined = null;
         }
     }
 }

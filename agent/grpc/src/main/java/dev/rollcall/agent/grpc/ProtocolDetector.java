@@ -41,8 +41,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
     private static final ByteBuf PREFACE = Http2CodecUtil.connectionPrefaceBuf();
 
-    private final ConnectionLimits limits;
-    private final int streamWindowBytes;
+    private final Http2Settings settings;
     private final @Nullable ReadinessGate gate;
     private final ConnectionTimeouts timeouts;
     private final GrpcHandlers grpc;
@@ -70,18 +69,13 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * @param streamWindowBytes receive window of a gRPC call
+     * @param settings of a gRPC connection
      * @param gate of the service; null if the port serves no gRPC
      * @param grpc serves a connection that turns out to be gRPC
      */
     ProtocolDetector(
-            ConnectionLimits limits,
-            int streamWindowBytes,
-            @Nullable ReadinessGate gate,
-            ConnectionTimeouts timeouts,
-            GrpcHandlers grpc) {
-        this.limits = limits;
-        this.streamWindowBytes = streamWindowBytes;
+            Http2Settings settings, @Nullable ReadinessGate gate, ConnectionTimeouts timeouts, GrpcHandlers grpc) {
+        this.settings = settings;
         this.gate = gate;
         this.timeouts = timeouts;
         this.grpc = grpc;
@@ -236,20 +230,19 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             sendSettings(context);
         } else if (onOpen == null && frames.settings > 0) {
             timeouts.stop();
-            Runnable task = () -> context.executor().execute(() -> {
+            onOpen = () -> context.executor().execute(() -> {
                 if (!context.isRemoved()) {
                     sendSettings(context);
                 }
             });
-            onOpen = task;
-            gate.whenOpen(task);
+            gate.whenOpen(onOpen);
         }
     }
 
     private void sendSettings(ChannelHandlerContext context) {
         if (!settingsSent && received.readableBytes() >= PREFACE.readableBytes()) {
             settingsSent = true;
-            var unused = writer.writeSettings(context, limits.http2Settings(streamWindowBytes), context.newPromise());
+            var unused = writer.writeSettings(context, settings, context.newPromise());
         }
         for (; acknowledged < frames.settings; acknowledged++) {
             var unused = writer.writeSettingsAck(context, context.newPromise());
@@ -260,10 +253,11 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
     /** The Vert.x server assumes that the client knows its window, and would send no update for a smaller one. */
     private void announcePlainWindow(ChannelHandlerContext context) {
+        int streamWindowBytes = settings.initialWindowSize();
         int plainWindowBytes = ConnectionLimits.plainWindowBytes(streamWindowBytes);
         if (streamWindowBytes != plainWindowBytes) {
-            Http2Settings settings = new Http2Settings().initialWindowSize(plainWindowBytes);
-            var unused = writer.writeSettings(context, settings, context.newPromise());
+            Http2Settings plain = new Http2Settings().initialWindowSize(plainWindowBytes);
+            var unused = writer.writeSettings(context, plain, context.newPromise());
             context.flush();
         }
     }
@@ -282,9 +276,8 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
-        Runnable task = onOpen;
-        if (task != null && gate != null) {
-            gate.cancel(task);
+        if (onOpen != null && gate != null) {
+            gate.cancel(onOpen);
         }
         reader.close();
         received.release();

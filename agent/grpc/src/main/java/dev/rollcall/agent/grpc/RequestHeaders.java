@@ -38,11 +38,8 @@ final class RequestHeaders {
         }
         String encoding = encoding(headers);
         if (encoding != null && !MessageDeframer.isSupported(encoding)) {
-            return GrpcHeaders.trailers(
-                    new GrpcStatus(
-                            GrpcStatus.UNIMPLEMENTED,
-                            "grpc: Decompressor is not installed for grpc-encoding \"" + encoding + "\""),
-                    true);
+            String message = "grpc: Decompressor is not installed for grpc-encoding \"" + encoding + "\"";
+            return GrpcHeaders.trailers(new GrpcStatus(GrpcStatus.UNIMPLEMENTED, message), true);
         }
         CharSequence timeout = headers.get(TIMEOUT);
         return timeout != null && GrpcTimeout.parseMs(timeout) < 0

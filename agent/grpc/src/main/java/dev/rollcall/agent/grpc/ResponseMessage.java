@@ -2,6 +2,7 @@ package dev.rollcall.agent.grpc;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.Http2CodecUtil;
@@ -9,7 +10,6 @@ import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2RemoteFlowController;
-import io.netty.util.concurrent.Future;
 import java.nio.ByteBuffer;
 import java.util.function.IntConsumer;
 
@@ -90,18 +90,11 @@ final class ResponseMessage implements Http2RemoteFlowController.FlowControlled 
         size -= bytes;
         sent.run();
         ByteBuf part = size == 0 ? data : data.readRetainedSlice(bytes);
-        ChannelPromise written = context.newPromise();
-        written.addListener(done -> closeOnFailure(context, done));
+        // A failure closes the connection, because the client would misread the rest of the stream.
+        ChannelPromise written = context.newPromise().addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
         var unused = encoder.frameWriter().writeData(context, streamId, part, 0, false, written);
         if (size == 0) {
             release();
-        }
-    }
-
-    /** The client would misread the rest of the stream. */
-    private static void closeOnFailure(ChannelHandlerContext context, Future<?> written) {
-        if (!written.isSuccess()) {
-            context.pipeline().fireExceptionCaught(written.cause());
         }
     }
 

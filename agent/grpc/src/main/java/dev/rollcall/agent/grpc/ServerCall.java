@@ -81,11 +81,7 @@ public final class ServerCall {
     /** Ends the call with DEADLINE_EXCEEDED when the client's timeout is over. */
     public void closeAtDeadline() {
         if (timeoutMs > 0 && !isClosed()) {
-            deadlineTimer = connection
-                    .vertx()
-                    .setTimer(
-                            timeoutMs,
-                            id -> close(new GrpcStatus(GrpcStatus.DEADLINE_EXCEEDED, "context deadline exceeded")));
+            deadlineTimer = connection.vertx().setTimer(timeoutMs, id -> close(GrpcTimeout.EXCEEDED));
         }
     }
 
@@ -102,9 +98,11 @@ public final class ServerCall {
         connection.markShared();
     }
 
+    /** Resets the stream for lack of memory. Its unsent responses are dropped. */
     void resetIfHoldingMemory() {
         if (heldResponseBytes > 0 || heldRequestBytes > 0) {
-            connection.evict(stream);
+            connection.limiter().countRefusal();
+            connection.reset(stream, Http2Error.CANCEL);
         }
     }
 
@@ -203,21 +201,16 @@ public final class ServerCall {
     /** Whether there is memory for a response of this size; always for a small one. A refusal is counted. */
     public boolean acceptsResponse(int bytes) {
         EventLoopLimiter limiter = connection.limiter();
-        boolean accepts = bytes <= EventLoopLimiter.SMALL_BYTES || limiter.hasMemoryForResponse();
-        if (!accepts) {
-            limiter.countRefusal();
-        }
-        return accepts;
+        return bytes <= EventLoopLimiter.SMALL_BYTES || limiter.acceptsIf(limiter.hasMemoryForResponse());
     }
 
     void start(CallHandler handler, Http2Headers headers) {
         guard(() -> {
             CallListener by = handler.start(this, headers);
-            GrpcStatus ended = status;
-            if (ended == null) {
+            if (status == null) {
                 listener = by;
             } else {
-                by.closed(ended);
+                by.closed(status);
             }
         });
     }
@@ -308,16 +301,12 @@ public final class ServerCall {
         guard(listener::halfClosed);
     }
 
-    private interface Task {
-        void run() throws MessageDeframer.RefusedMessage;
-    }
-
     /** An exception ends this call, and not the connection. */
-    private void guard(Task task) {
+    private void guard(Runnable task) {
         try {
             task.run();
         } catch (MessageDeframer.RefusedMessage e) {
-            close(e.status());
+            close(e.status);
         } catch (RuntimeException e) {
             log.error("a call of {} failed", remoteAddress(), e);
             close(new GrpcStatus(
@@ -362,9 +351,8 @@ public final class ServerCall {
     /** The stream is closed; if that did not end the call, the client or the connection has. */
     void streamClosed() {
         if (!isClosed()) {
-            GrpcStatus cancelled = new GrpcStatus(GrpcStatus.CANCELLED, "context canceled");
-            status = cancelled;
-            finish(cancelled);
+            status = new GrpcStatus(GrpcStatus.CANCELLED, "context canceled");
+            finish(status);
         }
     }
 

@@ -40,7 +40,6 @@ public record ServerTls(
 
     /** Adds the handlers to a new connection. */
     void addTo(ChannelPipeline pipeline) {
-        Channel channel = pipeline.channel();
         SslContext current = context.get();
         ChannelHandler handler = plainText
                 ? new OptionalSslHandler(current) {
@@ -49,9 +48,8 @@ public record ServerTls(
                         return handler(used, added.channel());
                     }
                 }
-                : handler(current, channel);
-        pipeline.addLast(handler);
-        pipeline.addLast(new FailureHandler());
+                : handler(current, pipeline.channel());
+        pipeline.addLast(handler, new FailureHandler());
     }
 
     private SslHandler handler(SslContext context, Channel channel) {
@@ -65,10 +63,8 @@ public record ServerTls(
     String userName(ChannelPipeline pipeline) {
         SslHandler handler = pipeline.get(SslHandler.class);
         try {
-            return handler != null
-                            && handler.engine().getSession().getPeerCertificates()[0] instanceof X509Certificate first
-                    ? userName.apply(first)
-                    : null;
+            var first = handler == null ? null : handler.engine().getSession().getPeerCertificates()[0];
+            return first instanceof X509Certificate certificate ? userName.apply(certificate) : null;
         } catch (SSLPeerUnverifiedException withoutCertificate) {
             return null;
         }

@@ -30,11 +30,10 @@ public abstract class UnaryListener implements CallListener {
 
     @Override
     public final void halfClosed() {
-        byte[] message = request;
-        if (message == null) {
+        if (request == null) {
             call.close(new GrpcStatus(GrpcStatus.INTERNAL, "grpc: the call ended without a request message"));
         } else {
-            request(message);
+            request(request);
         }
     }
 
