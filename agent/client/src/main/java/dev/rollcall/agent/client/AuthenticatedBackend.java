@@ -129,11 +129,8 @@ public final class AuthenticatedBackend implements Backend {
     }
 
     private Future<String> authenticate(String tried, CallContext context) {
-        AuthenticateRequest request = AuthenticateRequest.newBuilder()
-                .setName(user)
-                .setPassword(tried)
-                .build();
-        return backend.unary(EtcdMethod.AUTHENTICATE, request.toByteArray(), with(null, context))
+        var request = AuthenticateRequest.newBuilder().setName(user).setPassword(tried);
+        return backend.unary(EtcdMethod.AUTHENTICATE, request.build().toByteArray(), with(null, context))
                 .compose(response -> {
                     acceptedPassword = tried;
                     return Requests.parseResponse(AuthenticateResponse.parser(), response)
@@ -144,64 +141,52 @@ public final class AuthenticatedBackend implements Backend {
     @Override
     public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
         String used = token.get();
-        return backend.open(method, with(used, context), new RefusalObserver(method, used, context, sink));
+        // Logs in when the stream is refused, so that its caller succeeds when it opens the stream again.
+        return backend.open(method, with(used, context), new StreamSink() {
+            /** A refused watch is not an error of its stream, but the reason in its first response. */
+            private boolean awaitsWatch = method == EtcdMethod.WATCH;
+
+            private void refused(String reason) {
+                if (needsLogin(reason)) {
+                    var unused = logIn(used, context);
+                }
+            }
+
+            @Override
+            public void send(byte[] message) {
+                if (awaitsWatch) {
+                    awaitsWatch = false;
+                    try {
+                        refused(WatchResponse.parseFrom(message).getCancelReason());
+                    } catch (InvalidProtocolBufferException e) {
+                        // The receiver reports it.
+                    }
+                }
+                sink.send(message);
+            }
+
+            @Override
+            public boolean writable() {
+                return sink.writable();
+            }
+
+            @Override
+            public void onWritable(Runnable handler) {
+                sink.onWritable(handler);
+            }
+
+            @Override
+            public void end(@Nullable EtcdException error) {
+                if (error != null) {
+                    refused(error.text());
+                }
+                sink.end(error);
+            }
+        });
     }
 
     /** Whether a new token can resolve the refusal of a stream or a watch. That of a watch has no code, only this text. */
     static boolean needsLogin(String reason) {
         return LOGIN_REQUIRED.stream().map(EtcdError::text).anyMatch(reason::endsWith);
-    }
-
-    /** Logs in when a stream is refused, so that its caller succeeds when it opens the stream again. */
-    private final class RefusalObserver implements StreamSink {
-        private final @Nullable String used;
-        private final CallContext context;
-        private final StreamSink sink;
-        /** A refused watch is not an error of its stream, but the reason in its first response. */
-        private boolean awaitsWatch;
-
-        RefusalObserver(EtcdMethod method, @Nullable String used, CallContext context, StreamSink sink) {
-            this.awaitsWatch = method == EtcdMethod.WATCH;
-            this.used = used;
-            this.context = context;
-            this.sink = sink;
-        }
-
-        private void refused(String reason) {
-            if (needsLogin(reason)) {
-                var unused = logIn(used, context);
-            }
-        }
-
-        @Override
-        public void send(byte[] message) {
-            if (awaitsWatch) {
-                awaitsWatch = false;
-                try {
-                    refused(WatchResponse.parseFrom(message).getCancelReason());
-                } catch (InvalidProtocolBufferException e) {
-                    // The receiver reports it.
-                }
-            }
-            sink.send(message);
-        }
-
-        @Override
-        public boolean writable() {
-            return sink.writable();
-        }
-
-        @Override
-        public void onWritable(Runnable handler) {
-            sink.onWritable(handler);
-        }
-
-        @Override
-        public void end(@Nullable EtcdException error) {
-            if (error != null) {
-                refused(error.text());
-            }
-            sink.end(error);
-        }
     }
 }

@@ -20,13 +20,10 @@ final class ClientStream implements StreamCall {
     private static final int MAX_UNSENT = 65_536;
     private static final int MAX_UNSENT_BYTES = 16 * 1024 * 1024;
 
-    /** An open stream on which nothing has been sent yet. */
-    record Opened(EndpointClient client, GrpcCall call) {}
-
     private final StreamSink sink;
     private final Consumer<EndpointClient> unavailable;
     private final Deque<byte[]> queued = new ArrayDeque<>();
-    private @Nullable Opened opened;
+    private @Nullable GrpcCall call;
     private int unsent;
     private long unsentBytes;
     private boolean halfClosed;
@@ -42,7 +39,7 @@ final class ClientStream implements StreamCall {
         this.unavailable = unavailable;
     }
 
-    void begin(Future<Opened> opening) {
+    void begin(Future<GrpcCall> opening) {
         opening.onComplete(
                 this::start,
                 cause -> end(
@@ -51,19 +48,19 @@ final class ClientStream implements StreamCall {
                                 : new EtcdException(GrpcStatus.UNAVAILABLE, TransportErrors.reason(cause))));
     }
 
-    private void start(Opened stream) {
+    private void start(GrpcCall stream) {
         if (ended) {
-            stream.call().cancel();
+            stream.cancel();
             return;
         }
-        opened = stream;
-        stream.client().addStreams(1);
-        stream.call().start(new Responses(stream));
+        call = stream;
+        stream.client.addStreams(1);
+        stream.start(new Responses(stream));
         while (!queued.isEmpty() && !ended) {
             write(stream, queued.remove());
         }
         if (halfClosed && !ended) {
-            stream.call().end();
+            stream.end();
         }
     }
 
@@ -75,21 +72,18 @@ final class ClientStream implements StreamCall {
         unsent++;
         unsentBytes += message.length;
         if (unsent > MAX_UNSENT || unsentBytes > MAX_UNSENT_BYTES) {
-            release();
+            cancel();
             sink.end(EtcdError.TOO_MANY_REQUESTS.exception());
-            return;
-        }
-        Opened stream = opened;
-        if (stream == null) {
+        } else if (call == null) {
             queued.add(message);
         } else {
-            write(stream, message);
+            write(call, message);
         }
     }
 
-    private void write(Opened stream, byte[] message) {
-        stream.client().streamMessageSent();
-        stream.call().write(message).onComplete(written -> {
+    private void write(GrpcCall stream, byte[] message) {
+        stream.client.streamMessageSent();
+        stream.write(message).onComplete(written -> {
             unsent--;
             unsentBytes -= message.length;
         });
@@ -97,27 +91,25 @@ final class ClientStream implements StreamCall {
 
     @Override
     public void halfClose() {
-        if (ended || halfClosed) {
-            return;
-        }
-        halfClosed = true;
-        Opened stream = opened;
-        if (stream != null) {
-            stream.call().end();
+        if (!ended && !halfClosed) {
+            halfClosed = true;
+            if (call != null) {
+                call.end();
+            }
         }
     }
 
     @Override
     public void cancel() {
-        if (!ended) {
-            release();
+        if (finish() && call != null) {
+            call.cancel();
         }
     }
 
     private final class Responses implements GrpcCall.Listener {
-        private final Opened stream;
+        private final GrpcCall stream;
 
-        Responses(Opened stream) {
+        Responses(GrpcCall stream) {
             this.stream = stream;
         }
 
@@ -133,9 +125,9 @@ final class ClientStream implements StreamCall {
 
         @Override
         public void message(byte[] message) {
-            stream.client().responseReceived();
+            stream.client.responseReceived();
             sink.send(message);
-            stream.call().release();
+            stream.release();
         }
 
         @Override
@@ -147,16 +139,15 @@ final class ClientStream implements StreamCall {
         public void failed(Throwable cause) {
             end(
                     TransportErrors.isBroken(cause)
-                            ? stream.client().connectionLost()
+                            ? stream.client.connectionLost()
                             : new EtcdException(GrpcStatus.UNAVAILABLE, "rollcall: " + TransportErrors.reason(cause)));
         }
     }
 
     /** Ends the stream as if the connection were lost, provided that it uses this endpoint. */
     void abandon(EndpointClient silent) {
-        Opened stream = opened;
-        if (!ended && stream != null && stream.client() == silent) {
-            release();
+        if (!ended && call != null && call.client == silent) {
+            cancel();
             sink.end(silent.connectionLost());
         }
     }
@@ -168,31 +159,27 @@ final class ClientStream implements StreamCall {
 
     /** Handles the end of the stream by the endpoint or the connection. */
     private void end(@Nullable EtcdException status) {
-        if (ended) {
+        if (!finish()) {
             return;
         }
-        Opened stream = opened;
-        ended = true;
-        queued.clear();
-        if (stream != null) {
-            stream.client().addStreams(-1);
-            if (status != null && status.code() == GrpcStatus.UNAVAILABLE) {
-                unavailable.accept(stream.client());
-            } else {
-                stream.client().responseReceived();
-            }
+        if (call != null && status != null && status.code() == GrpcStatus.UNAVAILABLE) {
+            unavailable.accept(call.client);
+        } else if (call != null) {
+            call.client.responseReceived();
         }
         sink.end(status);
     }
 
-    /** Ends the stream locally. */
-    private void release() {
+    /** Returns false if the stream has ended before. */
+    private boolean finish() {
+        if (ended) {
+            return false;
+        }
         ended = true;
         queued.clear();
-        Opened stream = opened;
-        if (stream != null) {
-            stream.client().addStreams(-1);
-            stream.call().cancel();
+        if (call != null) {
+            call.client.addStreams(-1);
         }
+        return true;
     }
 }

@@ -86,9 +86,11 @@ public final class ClientWatchStream implements StreamSink {
 
     /** Cancels the watch; the listener is not called any more. */
     public void close() {
-        if (!ended) {
-            release();
-        }
+        ended = true;
+        pending.clear();
+        StreamCall open = stream;
+        stream = StreamCall.CLOSED;
+        open.cancel();
     }
 
     @Override
@@ -99,14 +101,14 @@ public final class ClientWatchStream implements StreamSink {
         try {
             receive(WatchResponse.parseFrom(message));
         } catch (InvalidProtocolBufferException e) {
-            release();
+            close();
             listener.closed(e);
         }
     }
 
     void receive(WatchResponse response) {
         if (response.getCanceled()) {
-            release();
+            close();
             if (response.getCompactRevision() > 0) {
                 listener.compacted(response.getCompactRevision());
             } else {
@@ -114,9 +116,10 @@ public final class ClientWatchStream implements StreamSink {
             }
             return;
         }
+        long revision = response.getHeader().getRevision();
         if (response.getCreated()) {
             if (nextRevision == 0) {
-                deliver(response.getHeader().getRevision());
+                deliver(revision);
             }
             created.tryComplete();
             return;
@@ -129,7 +132,7 @@ public final class ClientWatchStream implements StreamSink {
         }
         if (pendingBytes > MAX_PENDING_BYTES && pending.size() > 1) {
             long skipped = pending.get(pending.size() - 1).getKv().getModRevision();
-            release();
+            close();
             listener.compacted(skipped + 1);
             return;
         }
@@ -140,11 +143,8 @@ public final class ClientWatchStream implements StreamSink {
             // Responses with historical events have the store's current revision in their header, and more events may
             // follow before it.
             deliver(pending.get(pending.size() - 1).getKv().getModRevision());
-        } else if (response.getEventsCount() == 0) {
-            long revision = response.getHeader().getRevision();
-            if (revision >= nextRevision) {
-                deliver(revision);
-            }
+        } else if (response.getEventsCount() == 0 && revision >= nextRevision) {
+            deliver(revision);
         }
     }
 
@@ -154,14 +154,6 @@ public final class ClientWatchStream implements StreamSink {
         pending.clear();
         pendingBytes = 0;
         listener.events(revision, events);
-    }
-
-    private void release() {
-        ended = true;
-        pending.clear();
-        StreamCall open = stream;
-        stream = StreamCall.CLOSED;
-        open.cancel();
     }
 
     @Override

@@ -30,10 +30,8 @@ public record Endpoint(String host, int port, boolean tls) implements Target {
         String rest = text.strip();
         String lower = rest.toLowerCase(Locale.ROOT);
         boolean tls = lower.startsWith(HTTPS);
-        if (tls) {
-            rest = rest.substring(HTTPS.length());
-        } else if (lower.startsWith(HTTP)) {
-            rest = rest.substring(HTTP.length());
+        if (tls || lower.startsWith(HTTP)) {
+            rest = rest.substring((tls ? HTTPS : HTTP).length());
         } else if (lower.contains("://")) {
             throw new IllegalArgumentException("endpoint " + text + ": expected host:port or http://host:port");
         }

@@ -3,7 +3,6 @@ package dev.rollcall.agent.client;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.PartsReceiver;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.net.GrpcStatus;
@@ -15,6 +14,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.grpc.client.InvalidStatusException;
 import io.vertx.grpc.common.GrpcMessageDecoder;
@@ -44,10 +44,10 @@ public final class EndpointClient implements Backend {
     /** In a second; half of what a member accepts. */
     private static final int MAX_CANCELLATIONS = 5_000;
 
-    private final Vertx vertx;
+    final Vertx vertx;
+    final ClientOptions options;
+    final ReceiveMemory memory;
     private final Endpoint endpoint;
-    private final ClientOptions options;
-    private final ReceiveMemory memory;
     private final EndpointConnector connector;
     private final LongConsumer onAwait;
     private final AtomicInteger pendingCalls = new AtomicInteger();
@@ -92,14 +92,17 @@ public final class EndpointClient implements Backend {
 
     /** The local IP address of the connection; null if there is none. */
     public @Nullable String localAddress() {
-        SocketAddress address = connector.localAddress();
+        HttpConnection connection = connector.current();
+        SocketAddress address = connection == null ? null : connection.localAddress();
         return address == null ? null : address.hostAddress();
     }
 
-    /** The address of the endpoint to which this client is connected; null if there is no connection. */
-    @Nullable
-    SocketAddress remoteAddress() {
-        return connector.remoteAddress();
+    /** See {@link Upstream#dataAgeMs}. */
+    Future<Long> dataAgeMs() {
+        SocketAddress address = connector.remoteAddress();
+        return address == null
+                ? Future.failedFuture("no connection to " + endpoint)
+                : MemberDataAge.query(vertx, endpoint, address, options);
     }
 
     @Override
@@ -109,15 +112,13 @@ public final class EndpointClient implements Backend {
 
     private Future<byte[]> unary(Future<GrpcCall> call, byte[] request, CallContext context) {
         long timeoutMs = context.timeoutMs() > 0 ? context.timeoutMs() : options.callTimeoutMs();
-        return attempt(call, request, timeoutMs, context.receiver()).outcome().recover(this::withEndpoint);
+        return new UnaryCall(this, context).begin(call, request, timeoutMs).recover(this::withEndpoint);
     }
 
     @Override
     public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
         ClientStream stream = new ClientStream(sink, client -> {});
-        stream.begin(request(method, context)
-                .map(call -> new ClientStream.Opened(this, call))
-                .recover(this::withEndpoint));
+        stream.begin(request(method, context).recover(this::withEndpoint));
         return stream;
     }
 
@@ -165,13 +166,6 @@ public final class EndpointClient implements Backend {
         return connector.close();
     }
 
-    /** One attempt of a unary call. Fails with {@link UnsentException} if the call certainly had no effect. */
-    UnaryCall attempt(Future<GrpcCall> request, byte[] message, long timeoutMs, @Nullable PartsReceiver receiver) {
-        UnaryCall call = new UnaryCall(vertx, this, receiver);
-        call.begin(request, message, timeoutMs);
-        return call;
-    }
-
     void admitBy(Admission admission) {
         gate = new ConnectionGate(() -> admission.check(endpoint, unchecked()));
     }
@@ -202,8 +196,7 @@ public final class EndpointClient implements Backend {
     /** Creates a call with its metadata; fails with {@link UnsentException}. */
     Future<GrpcCall> request(EtcdMethod method, CallContext context) {
         if (pendingCalls.get() + streams.get() >= options.maxCalls()) {
-            return Future.failedFuture(new UnsentException(
-                    "more than " + options.maxCalls() + " open calls", EtcdError.TOO_MANY_REQUESTS.exception()));
+            return Future.failedFuture(new UnsentException("more than " + options.maxCalls() + " open calls", true));
         }
         ConnectionGate current = gate;
         if (current == null || current.isOpen(connector.current())) {
@@ -217,27 +210,7 @@ public final class EndpointClient implements Backend {
 
     private Future<GrpcCall> createCall(EtcdMethod method, CallContext context) {
         return withConnectTimeout(connector.request(method.path()), GrpcCall::discard)
-                .map(request -> {
-                    // A write has been applied when its response arrives, so it must not be reported as refused.
-                    EtcdError refusal =
-                            method.kind() == EtcdMethod.Kind.WRITE ? EtcdError.TIMEOUT : EtcdError.TOO_MANY_REQUESTS;
-                    int maxBytes = Math.min(options.maxMessageBytes(), context.maxResponseBytes());
-                    GrpcCall call = new GrpcCall(request, memory, maxBytes, refusal);
-                    if (context.requireLeader()) {
-                        call.putHeader(CallContext.REQUIRE_LEADER_KEY, "true");
-                    }
-                    if (options.forwarding()) {
-                        call.putHeader(CallContext.FORWARDED_KEY, "*/*");
-                    }
-                    String token = context.token();
-                    if (token != null) {
-                        call.putHeader(CallContext.TOKEN_KEY, token);
-                    }
-                    if (context.timeoutMs() > 0) {
-                        call.putTimeout(context.timeoutMs());
-                    }
-                    return call;
-                });
+                .map(request -> new GrpcCall(this, request, method, context));
     }
 
     /**
@@ -258,17 +231,14 @@ public final class EndpointClient implements Backend {
         Promise<T> outcome = Promise.promise();
         long timer = vertx.setTimer(
                 options.connectTimeoutMs(), id -> outcome.tryFail(new UnsentException(connector.timeoutReason())));
-        opened.onComplete(
-                ready -> {
-                    vertx.cancelTimer(timer);
-                    if (!outcome.tryComplete(ready)) {
-                        cancel.accept(ready);
-                    }
-                },
-                cause -> {
-                    vertx.cancelTimer(timer);
-                    outcome.tryFail(cause);
-                });
+        opened.onComplete(done -> {
+            vertx.cancelTimer(timer);
+            if (done.failed()) {
+                outcome.tryFail(done.cause());
+            } else if (!outcome.tryComplete(done.result())) {
+                cancel.accept(done.result());
+            }
+        });
         return outcome.future();
     }
 
@@ -276,11 +246,14 @@ public final class EndpointClient implements Backend {
         if (!(cause instanceof UnsentException unsent)) {
             return Future.failedFuture(cause);
         }
-        EtcdException status = unsent.status();
         return Future.failedFuture(
-                status.code() == GrpcStatus.UNAVAILABLE
-                        ? new EtcdException(status.code(), "rollcall: endpoint " + endpoint + ": " + unsent.reason())
-                        : status);
+                unsent.overloaded
+                        ? EtcdError.TOO_MANY_REQUESTS.exception()
+                        : error(GrpcStatus.UNAVAILABLE, unsent.reason()));
+    }
+
+    EtcdException error(int code, String reason) {
+        return new EtcdException(code, "rollcall: endpoint " + endpoint + ": " + reason);
     }
 
     /** The error for a connection or stream that broke after the request was sent. */

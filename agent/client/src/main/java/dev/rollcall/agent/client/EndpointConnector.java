@@ -109,10 +109,7 @@ final class EndpointConnector {
 
     private <T> Future<T> with(Function<Connection, Future<T>> request) {
         Connection open = current;
-        if (open == null) {
-            return connect().compose(opened -> onConnection(opened, request));
-        }
-        return onConnection(open, request);
+        return open == null ? connect().compose(opened -> onConnection(opened, request)) : onConnection(open, request);
     }
 
     private <T> Future<T> onConnection(Connection connection, Function<Connection, Future<T>> request) {
@@ -130,13 +127,6 @@ final class EndpointConnector {
     SocketAddress remoteAddress() {
         Connection open = current;
         return open == null ? null : open.address();
-    }
-
-    /** The local address of the connection; null if there is none. */
-    @Nullable
-    SocketAddress localAddress() {
-        Connection open = current;
-        return open == null ? null : open.http().localAddress();
     }
 
     /** Why there is no connection yet. */
@@ -176,9 +166,8 @@ final class EndpointConnector {
     }
 
     private synchronized Future<Connection> sharedAttempt(Context context) {
-        Future<Connection> running = connecting;
-        if (running != null) {
-            return running;
+        if (connecting != null) {
+            return connecting;
         }
         Promise<Connection> outcome = Promise.promise();
         connecting = outcome.future();

@@ -4,7 +4,6 @@ import io.vertx.core.Vertx;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,20 +21,13 @@ final class EndpointProbes {
     private final Vertx vertx;
     private final EndpointSet set;
     private final ReturnPacer pacer;
-    private final BooleanSupplier closed;
     private final Consumer<EndpointClient> onSuspect;
     private final Set<EndpointClient> probing = ConcurrentHashMap.newKeySet();
 
-    EndpointProbes(
-            Vertx vertx,
-            EndpointSet set,
-            ReturnPacer pacer,
-            BooleanSupplier closed,
-            Consumer<EndpointClient> onSuspect) {
+    EndpointProbes(Vertx vertx, EndpointSet set, ReturnPacer pacer, Consumer<EndpointClient> onSuspect) {
         this.vertx = vertx;
         this.set = set;
         this.pacer = pacer;
-        this.closed = closed;
         this.onSuspect = onSuspect;
     }
 
@@ -47,19 +39,15 @@ final class EndpointProbes {
         suspectLater(client, System.nanoTime());
         client.probe().onComplete(alive -> {
             probing.remove(client);
-            if (closed.getAsBoolean()) {
+            if (set.isClosed()) {
                 return;
             }
             if (alive.succeeded()) {
                 set.markAvailable(client);
                 return;
             }
-            String reason = alive.cause() instanceof UnsentException unsent
-                    ? unsent.reason()
-                    : TransportErrors.reason(alive.cause());
-            boolean wasAvailable = set.markUnavailable(client, reason);
-            pacer.failed();
-            if (wasAvailable) {
+            String reason = TransportErrors.reason(alive.cause());
+            if (pacer.markUnavailable(client, reason)) {
                 LOG.warn("endpoint {} failed its health check, closing the connection: {}", client.endpoint(), reason);
             }
             client.disconnect();

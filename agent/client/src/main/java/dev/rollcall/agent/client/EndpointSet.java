@@ -2,7 +2,6 @@ package dev.rollcall.agent.client;
 
 import dev.rollcall.net.Backoff;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -20,16 +19,15 @@ final class EndpointSet {
     private static final long MAX_BACKOFF_MS = 5_000;
 
     /** An endpoint and its state. */
-    private static final class Node {
+    private final class Node {
         final EndpointClient client;
-        final Backoff backoff;
+        final Backoff backoff = new Backoff(FIRST_BACKOFF_MS, MAX_BACKOFF_MS, random);
         boolean down;
         long retryNanos;
         String lastError = "";
 
-        Node(EndpointClient client, Backoff backoff) {
+        Node(EndpointClient client) {
             this.client = client;
-            this.backoff = backoff;
         }
     }
 
@@ -40,23 +38,24 @@ final class EndpointSet {
     private long outageNanos;
 
     private boolean paused;
+    private volatile boolean closed;
 
-    /**
-     * Creates a set.
-     *
-     * @param clients endpoints in the order of preference
-     */
-    EndpointSet(List<EndpointClient> clients, RandomGenerator random) {
-        if (clients.isEmpty()) {
-            throw new IllegalArgumentException("no endpoints");
-        }
+    /** Creates an empty set, which needs an endpoint before it is used. */
+    EndpointSet(RandomGenerator random) {
         this.random = random;
-        clients.forEach(this::add);
+    }
+
+    void markClosed() {
+        closed = true;
+    }
+
+    boolean isClosed() {
+        return closed;
     }
 
     /** Adds an endpoint with the lowest preference. */
-    final synchronized void add(EndpointClient client) {
-        nodes.add(new Node(client, new Backoff(FIRST_BACKOFF_MS, MAX_BACKOFF_MS, random)));
+    synchronized void add(EndpointClient client) {
+        nodes.add(new Node(client));
     }
 
     /** Removes an endpoint. At least one must remain. */
@@ -73,15 +72,11 @@ final class EndpointSet {
         private final Set<EndpointClient> tried = new HashSet<>();
         private @Nullable EndpointClient last;
 
-        Round() {}
-
-        /**
-         * Creates a round that skips some endpoints.
-         *
-         * @param excluded endpoints to skip
-         */
-        Round(Collection<EndpointClient> excluded) {
-            tried.addAll(excluded);
+        /** Skips the endpoint that another round has returned last. */
+        void avoid(Round other) {
+            if (other.last != null) {
+                tried.add(other.last);
+            }
         }
 
         /** The endpoint that was returned last; null before the first one. */
@@ -212,13 +207,10 @@ final class EndpointSet {
         node.lastError = error;
         node.down = true;
         node.retryNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(node.backoff.nextDelayMs());
-        if (index == current) {
-            for (int i = 1; i < nodes.size(); i++) {
-                int other = (current + i) % nodes.size();
-                if (!nodes.get(other).down) {
-                    current = other;
-                    break;
-                }
+        for (int i = 1; i < nodes.size() && current == index; i++) {
+            int other = (index + i) % nodes.size();
+            if (!nodes.get(other).down) {
+                current = other;
             }
         }
         return wasAvailable;

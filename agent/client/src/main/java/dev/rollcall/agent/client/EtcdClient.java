@@ -131,9 +131,8 @@ public final class EtcdClient implements Backend {
 
     /** Reads a key; empty if it does not exist. */
     public Future<Optional<KeyValue>> get(String key) {
-        RangeRequest request =
-                RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
-        return call(EtcdMethod.RANGE, request, RangeResponse.parser())
+        var request = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
+        return call(EtcdMethod.RANGE, request.build(), RangeResponse.parser())
                 .map(response -> response.getKvsList().stream().findFirst());
     }
 
@@ -192,9 +191,8 @@ public final class EtcdClient implements Backend {
 
     /** Grants a lease that the caller renews. */
     public Future<LeaseGrantResponse> grant(long ttlSeconds) {
-        LeaseGrantRequest request =
-                LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
-        return call(EtcdMethod.LEASE_GRANT, request, LeaseGrantResponse.parser());
+        var request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds);
+        return call(EtcdMethod.LEASE_GRANT, request.build(), LeaseGrantResponse.parser());
     }
 
     /**
@@ -219,9 +217,8 @@ public final class EtcdClient implements Backend {
 
     /** Revokes a lease and deletes its keys. */
     public Future<LeaseRevokeResponse> revoke(long leaseId) {
-        LeaseRevokeRequest request =
-                LeaseRevokeRequest.newBuilder().setID(leaseId).build();
-        return call(EtcdMethod.LEASE_REVOKE, request, LeaseRevokeResponse.parser());
+        var request = LeaseRevokeRequest.newBuilder().setID(leaseId);
+        return call(EtcdMethod.LEASE_REVOKE, request.build(), LeaseRevokeResponse.parser());
     }
 
     /**
@@ -338,18 +335,8 @@ public final class EtcdClient implements Backend {
             } catch (RuntimeException e) {
                 result = Future.failedFuture(e);
             }
-            result.onComplete(
-                    value -> runOn(caller, () -> outcome.complete(value)),
-                    cause -> runOn(caller, () -> outcome.fail(cause)));
+            result.onComplete(outcome::complete, outcome::fail);
         });
-        return outcome.future();
-    }
-
-    private static void runOn(@Nullable Context caller, Runnable task) {
-        if (caller == null) {
-            task.run();
-        } else {
-            caller.runOnContext(v -> task.run());
-        }
+        return caller == null ? outcome.future() : ContextLoop.completeOn(caller, outcome.future());
     }
 }

@@ -23,14 +23,10 @@ import org.apiguardian.api.API;
 public record EtcdSource(EtcdClient client, KeyRange range) implements KeySource<Event> {
     @Override
     public CompletionStage<Long> list(Consumer<List<Event>> pages) {
-        return new RangeScan(client, true)
-                .all(
-                        range,
-                        false,
-                        page -> pages.accept(page.stream()
-                                .map(pair -> Event.newBuilder().setKv(pair).build())
-                                .toList()))
-                .toCompletionStage();
+        Consumer<List<KeyValue>> asEvents = page -> pages.accept(page.stream()
+                .map(pair -> Event.newBuilder().setKv(pair).build())
+                .toList());
+        return new RangeScan(client, true).all(range, false, asEvents).toCompletionStage();
     }
 
     @Override

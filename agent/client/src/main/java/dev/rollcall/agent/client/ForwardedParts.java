@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  * slows the server down to the speed of the receiver. Confined to the context of the call.
  */
 final class ForwardedParts implements ResponseParts {
-    private final EndpointClient client;
     private final GrpcCall call;
     private final int size;
     private int remaining;
@@ -19,12 +18,11 @@ final class ForwardedParts implements ResponseParts {
     private @Nullable Runnable onWanted;
     private @Nullable Throwable failure;
 
-    ForwardedParts(EndpointClient client, GrpcCall call, int size) {
-        this.client = client;
+    ForwardedParts(GrpcCall call, int size) {
         this.call = call;
         this.size = size;
         this.remaining = size;
-        client.addStreams(1);
+        call.client.addStreams(1);
     }
 
     @Override
@@ -58,10 +56,10 @@ final class ForwardedParts implements ResponseParts {
 
     /** The part that was asked for has arrived. */
     void received(byte[] bytes) {
-        client.responseReceived();
+        call.client.responseReceived();
         remaining -= bytes.length;
         if (remaining == 0) {
-            client.addStreams(-1);
+            call.client.addStreams(-1);
         }
         Promise<byte[]> part = wanted;
         wanted = null;
@@ -74,7 +72,7 @@ final class ForwardedParts implements ResponseParts {
     void fail(Throwable cause) {
         if (remaining > 0 && failure == null) {
             failure = cause;
-            client.addStreams(-1);
+            call.client.addStreams(-1);
             if (wanted != null) {
                 wanted.fail(cause);
             }

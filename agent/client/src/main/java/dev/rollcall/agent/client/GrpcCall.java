@@ -1,12 +1,12 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientRequest;
-import io.vertx.core.http.HttpClientResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GrpcCall {
     /** RFC 9113, section 7. */
-    private static final long CANCEL = 8;
+    static final long CANCEL = 8;
 
     private static final long MAX_TIMEOUT = 99_999_999; // eight digits
 
@@ -57,41 +57,52 @@ final class GrpcCall {
         void failed(Throwable cause);
     }
 
+    final EndpointClient client;
+    /** Maximum size of a response message. */
+    final int maxBytes;
+    /** The error if there is no memory for the response. */
+    final EtcdError refusal;
+
     private final HttpClientRequest request;
-    private final ReceiveMemory memory;
-    private final int maxBytes;
-    private final EtcdError refusal;
     private @Nullable ResponseReader reader;
     private boolean sent;
-    private boolean ended;
+    private boolean cancelled;
 
-    /**
-     * Creates a call that is not sent yet.
-     *
-     * @param maxBytes maximum size of a response message
-     * @param refusal the error if there is no memory for the response
-     */
-    GrpcCall(HttpClientRequest request, ReceiveMemory memory, int maxBytes, EtcdError refusal) {
+    /** Creates a call with its metadata, which is not sent yet. */
+    GrpcCall(EndpointClient client, HttpClientRequest request, EtcdMethod method, CallContext context) {
+        this.client = client;
         this.request = request;
-        this.memory = memory;
-        this.maxBytes = maxBytes;
-        this.refusal = refusal;
-    }
-
-    void putHeader(String name, String value) {
-        request.putHeader(name, value);
-    }
-
-    /** Tells the server how long this client waits. */
-    void putTimeout(long timeoutMs) {
-        putHeader(
-                "grpc-timeout",
-                timeoutMs <= MAX_TIMEOUT ? timeoutMs + "m" : Math.min(timeoutMs / 1_000, MAX_TIMEOUT) + "S");
+        this.maxBytes = Math.min(client.options.maxMessageBytes(), context.maxResponseBytes());
+        // A write has been applied when its response arrives, so it must not be reported as refused.
+        this.refusal = method.kind() == EtcdMethod.Kind.WRITE ? EtcdError.TIMEOUT : EtcdError.TOO_MANY_REQUESTS;
+        if (context.requireLeader()) {
+            request.putHeader(CallContext.REQUIRE_LEADER_KEY, "true");
+        }
+        if (client.options.forwarding()) {
+            request.putHeader(CallContext.FORWARDED_KEY, "*/*");
+        }
+        if (context.token() != null) {
+            request.putHeader(CallContext.TOKEN_KEY, context.token());
+        }
+        long ms = context.timeoutMs();
+        if (ms > 0) {
+            request.putHeader("grpc-timeout", ms <= MAX_TIMEOUT ? ms + "m" : Math.min(ms / 1_000, MAX_TIMEOUT) + "S");
+        }
     }
 
     /** Sets the listener; before the first message is sent. */
     void start(Listener listener) {
-        request.response().onComplete(response -> receive(response, listener), cause -> fail(listener, cause));
+        request.response().onComplete(response -> {
+            if (cancelled) {
+                return;
+            }
+            if (response.succeeded()) {
+                reader = new ResponseReader(this, response.result(), listener);
+                reader.start();
+            } else {
+                listener.failed(response.cause());
+            }
+        });
     }
 
     /** Sends a message. Completes when it is written to the socket. */
@@ -121,7 +132,10 @@ final class GrpcCall {
 
     /** Ends the call without telling the listener. */
     void cancel() {
-        finish();
+        cancelled = true;
+        if (reader != null) {
+            reader.close();
+        }
         if (sent) {
             request.reset(CANCEL);
         } else {
@@ -137,63 +151,13 @@ final class GrpcCall {
 
     /** Whether a large response is being received, or waits for memory. */
     boolean holdsMemory() {
-        ResponseReader from = reader;
-        return from != null && from.holdsMemory();
+        return reader != null && reader.holdsMemory();
     }
 
     /** The listener no longer uses the last message. */
     void release() {
-        ResponseReader from = reader;
-        if (from != null) {
-            from.release();
-        }
-    }
-
-    private void receive(HttpClientResponse response, Listener listener) {
-        if (ended) {
-            return;
-        }
-        response.exceptionHandler(cause -> fail(listener, cause));
-        EtcdException invalid = TransportErrors.notGrpc(response);
-        if (invalid != null) {
-            abort(listener, invalid);
-            return;
-        }
-        ResponseReader messages =
-                new ResponseReader(response, memory, maxBytes, refusal, listener, status -> abort(listener, status));
-        reader = messages;
-        response.endHandler(v -> {
-            EtcdException status = TransportErrors.status(response);
-            boolean incomplete = status == null && messages.isIncomplete();
-            end(listener, incomplete ? new EtcdException(GrpcStatus.INTERNAL, "grpc: incomplete message") : status);
-        });
-    }
-
-    private void fail(Listener listener, Throwable cause) {
-        if (finish()) {
-            listener.failed(cause);
-        }
-    }
-
-    private void end(Listener listener, @Nullable EtcdException status) {
-        if (finish()) {
-            listener.ended(status);
-        }
-    }
-
-    private void abort(Listener listener, EtcdException status) {
-        end(listener, status);
-        request.reset(CANCEL);
-    }
-
-    private boolean finish() {
-        if (ended) {
-            return false;
-        }
-        ended = true;
         if (reader != null) {
-            reader.close();
+            reader.release();
         }
-        return true;
     }
 }

@@ -122,9 +122,12 @@ final class HedgedKeepAlive implements StreamCall {
 
     @Override
     public void cancel() {
-        if (!closed) {
-            release();
+        closed = true;
+        pending.clear();
+        if (timer != null) {
+            vertx.cancelTimer(timer);
         }
+        List.copyOf(lanes).forEach(Lane::cancel);
     }
 
     /** Moves the stream to where the other calls have moved. Otherwise both connections would need probes. */
@@ -142,14 +145,8 @@ final class HedgedKeepAlive implements StreamCall {
     }
 
     private void addLane() {
-        List<EndpointClient> used = new ArrayList<>();
-        for (Lane lane : lanes) {
-            EndpointClient client = lane.round.last();
-            if (client != null) {
-                used.add(client);
-            }
-        }
-        Lane lane = new Lane(endpoints.new Round(used));
+        Lane lane = new Lane();
+        lanes.forEach(other -> lane.round.avoid(other.round));
         lanes.add(lane);
         lanesOpened++;
         lane.call = opener.open(lane.round, lane);
@@ -163,11 +160,8 @@ final class HedgedKeepAlive implements StreamCall {
     }
 
     private void awaitResponse() {
-        if (timer == null
-                && !closed
-                && !pending.isEmpty()
-                && lanesOpened < endpoints.size()
-                && !patient.getAsBoolean()) {
+        boolean awaited = !closed && !pending.isEmpty();
+        if (awaited && timer == null && lanesOpened < endpoints.size() && !patient.getAsBoolean()) {
             timer = vertx.setTimer(Math.max(1, hedgeAfterMs() - oldestMs()), id -> {
                 timer = null;
                 if (!closed && !pending.isEmpty() && oldestMs() >= hedgeAfterMs()) {
@@ -209,17 +203,8 @@ final class HedgedKeepAlive implements StreamCall {
     }
 
     private void end(@Nullable EtcdException error) {
-        release();
+        cancel();
         sink.end(error);
-    }
-
-    private void release() {
-        closed = true;
-        pending.clear();
-        if (timer != null) {
-            vertx.cancelTimer(timer);
-        }
-        List.copyOf(lanes).forEach(Lane::cancel);
     }
 
     /** The lease ID in a request; 0 if the request is invalid, which the member will report. */
@@ -233,14 +218,10 @@ final class HedgedKeepAlive implements StreamCall {
 
     /** The stream to one endpoint. Responses for a lease arrive in the order of the requests. */
     private final class Lane implements StreamSink {
-        private final EndpointSet.Round round;
+        private final EndpointSet.Round round = endpoints.new Round();
         private final Map<Long, Deque<Renewal>> sent = new HashMap<>();
         private StreamCall call = CLOSED;
         private boolean ended;
-
-        Lane(EndpointSet.Round round) {
-            this.round = round;
-        }
 
         private void cancel() {
             lanes.remove(this);

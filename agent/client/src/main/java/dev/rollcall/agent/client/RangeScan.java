@@ -59,9 +59,8 @@ public final class RangeScan {
                     if (cause instanceof EtcdException error
                             && error.code() == GrpcStatus.RESOURCE_EXHAUSTED
                             && request.getLimit() > 1) {
-                        return page(request.toBuilder()
-                                .setLimit(Math.max(1, request.getLimit() / 4))
-                                .build());
+                        long fewer = Math.max(1, request.getLimit() / 4);
+                        return page(request.toBuilder().setLimit(fewer).build());
                     }
                     return omitsLargeValues && isTooLarge(cause) && !request.getKeysOnly()
                             ? page(request.toBuilder().setKeysOnly(true).build())

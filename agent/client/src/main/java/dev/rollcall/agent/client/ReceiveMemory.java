@@ -1,7 +1,6 @@
 package dev.rollcall.agent.client;
 
 import java.util.ArrayDeque;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Queue;
 import java.util.Set;
@@ -34,6 +33,7 @@ final class ReceiveMemory {
 
     private final long maxBytes;
     private final int windowBytes;
+    private final long maxStopped;
     private final Queue<Request> waiting = new ArrayDeque<>();
     private final Set<Receiver> slow = new LinkedHashSet<>();
     private long used;
@@ -43,6 +43,7 @@ final class ReceiveMemory {
         // An eighth of the memory that live data leaves. Calls that wait may use as much.
         this.maxBytes = Math.max(heapBytes - LIVE_BYTES, heapBytes / 2) / 8;
         this.windowBytes = (int) Math.max(MIN_WINDOW_BYTES, Math.min(heapBytes / 4096, MAX_WINDOW_BYTES));
+        this.maxStopped = Math.max(1, maxBytes / windowBytes);
     }
 
     /** Whether a message is so small that it is not counted. */
@@ -60,10 +61,6 @@ final class ReceiveMemory {
         return maxBytes * 2;
     }
 
-    private int maxStopped() {
-        return (int) Math.max(1, maxBytes / windowBytes);
-    }
-
     /**
      * Reserves memory for a message.
      *
@@ -77,7 +74,7 @@ final class ReceiveMemory {
             used += bytes;
             return true;
         }
-        if (waiting.size() < maxStopped()) {
+        if (waiting.size() < maxStopped) {
             waiting.add(new Request(receiver, bytes));
         } else {
             receiver.evict();
@@ -108,11 +105,10 @@ final class ReceiveMemory {
     /** The receiver of a stream is slow. If there are too many, the one that has been slow for longest is evicted. */
     synchronized void slow(Receiver receiver) {
         slow.add(receiver);
-        if (slow.size() > maxStopped()) {
-            Iterator<Receiver> eldest = slow.iterator();
-            Receiver evicted = eldest.next();
-            eldest.remove();
-            evicted.evict();
+        if (slow.size() > maxStopped) {
+            Receiver eldest = slow.iterator().next();
+            slow.remove(eldest);
+            eldest.evict();
         }
     }
 

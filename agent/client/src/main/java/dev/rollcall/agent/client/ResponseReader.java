@@ -8,7 +8,6 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientResponse;
 import java.util.Objects;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,10 +36,8 @@ final class ResponseReader implements ReceiveMemory.Receiver {
 
     private final HttpClientResponse response;
     private final ReceiveMemory memory;
-    private final int maxBytes;
+    private final GrpcCall call;
     private final GrpcCall.Listener listener;
-    private final Consumer<EtcdException> abort;
-    private final EtcdError refusal;
     private final Context context = Objects.requireNonNull(Vertx.currentContext());
     private final byte[] prefix = new byte[PREFIX_BYTES];
     private int prefixBytes;
@@ -61,36 +58,48 @@ final class ResponseReader implements ReceiveMemory.Receiver {
     /** Memory of the message that is being received, or that the listener uses. */
     private int reserved;
 
-    /**
-     * Creates a reader on the context of the response.
-     *
-     * @param maxBytes maximum size of a message
-     * @param refusal the error if there is no memory for the response
-     * @param abort ends the call with an error
-     */
-    ResponseReader(
-            HttpClientResponse response,
-            ReceiveMemory memory,
-            int maxBytes,
-            EtcdError refusal,
-            GrpcCall.Listener listener,
-            Consumer<EtcdException> abort) {
+    /** Creates a reader on the context of the response. */
+    ResponseReader(GrpcCall call, HttpClientResponse response, GrpcCall.Listener listener) {
+        this.call = call;
         this.response = response;
-        this.memory = memory;
-        this.maxBytes = maxBytes;
+        this.memory = call.client.memory;
         this.listener = listener;
-        this.abort = abort;
-        this.refusal = refusal;
+    }
+
+    void start() {
+        response.exceptionHandler(cause -> {
+            if (!closed) {
+                close();
+                listener.failed(cause);
+            }
+        });
+        EtcdException invalid = TransportErrors.notGrpc(response);
+        if (invalid != null) {
+            abort(invalid);
+            return;
+        }
         response.handler(data -> {
             unread = data;
             position = 0;
             read();
         });
+        response.endHandler(v -> {
+            EtcdException status = TransportErrors.status(response);
+            boolean incomplete = status == null && prefixBytes > 0;
+            end(incomplete ? new EtcdException(GrpcStatus.INTERNAL, "grpc: incomplete message") : status);
+        });
     }
 
-    /** Whether a message has begun that is not complete. */
-    boolean isIncomplete() {
-        return prefixBytes > 0;
+    private void end(@Nullable EtcdException status) {
+        if (!closed) {
+            close();
+            listener.ended(status);
+        }
+    }
+
+    private void abort(EtcdException status) {
+        end(status);
+        response.request().reset(GrpcCall.CANCEL);
     }
 
     boolean holdsMemory() {
@@ -103,7 +112,7 @@ final class ResponseReader implements ReceiveMemory.Receiver {
         reserved = 0;
     }
 
-    /** Stops permanently, and releases all memory. */
+    /** Stops permanently, and releases all memory. May be called again. */
     void close() {
         closed = true;
         unread = null;
@@ -187,25 +196,21 @@ final class ResponseReader implements ReceiveMemory.Receiver {
         if (length > Math.min(WHOLE_BYTES, memory.maxMessageBytes()) && prefix[0] == 0 && listener.takesParts(length)) {
             inParts = true;
             messageBytes = 0;
-        } else if (Integer.compareUnsigned(length, maxBytes) > 0) {
-            abort.accept(new EtcdException(
-                    GrpcStatus.RESOURCE_EXHAUSTED,
-                    "grpc: received message larger than max (" + Integer.toUnsignedString(length) + " vs. " + maxBytes
-                            + ")"));
+        } else if (Integer.compareUnsigned(length, call.maxBytes) > 0) {
+            abort(EtcdException.exhausted("grpc: received message larger than max (" + Integer.toUnsignedString(length)
+                    + " vs. " + call.maxBytes + ")"));
         } else if (length > memory.maxMessageBytes()) {
             LOG.warn(
                     "etcd client: refusing a response of {} bytes to {}: start this process with a larger heap",
                     length,
                     response.request().path());
-            abort.accept(new EtcdException(
-                    GrpcStatus.RESOURCE_EXHAUSTED,
-                    "rollcall: the response is larger than " + memory.maxMessageBytes()
-                            + " bytes: read it in parts with a limit, or start this process with a larger heap"));
+            abort(EtcdException.exhausted("rollcall: the response is larger than " + memory.maxMessageBytes()
+                    + " bytes: read it in parts with a limit, or start this process with a larger heap"));
         } else if (prefix[0] != 0) {
-            abort.accept(new EtcdException(
+            abort(new EtcdException(
                     GrpcStatus.INTERNAL, "grpc: compressed message, although no encoding was accepted"));
         } else if (!listener.wants(length)) {
-            abort.accept(EtcdError.CANCELED.exception());
+            abort(EtcdError.CANCELED.exception());
         } else if (!listener.isReady()) {
             awaitListener();
         } else if (memory.reserve(this, length)) {
@@ -243,7 +248,7 @@ final class ResponseReader implements ReceiveMemory.Receiver {
     public void evict() {
         context.runOnContext(v -> {
             if (stop != Stop.NONE) {
-                abort.accept(refusal.exception());
+                abort(call.refusal.exception());
             }
         });
     }

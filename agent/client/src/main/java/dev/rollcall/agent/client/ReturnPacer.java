@@ -31,7 +31,6 @@ final class ReturnPacer {
     private final RandomGenerator random;
     private volatile long spreadMs;
     private volatile long patientUntilNanos = System.nanoTime();
-    private volatile boolean closed;
 
     ReturnPacer(Context context, EndpointSet endpoints, RandomGenerator random) {
         this.context = context;
@@ -53,16 +52,14 @@ final class ReturnPacer {
         return endpoints.isPaused() || System.nanoTime() - patientUntilNanos < 0;
     }
 
-    /** Call it when an endpoint was marked as unavailable. */
-    void failed() {
+    /** Does {@link EndpointSet#markUnavailable}, and begins a pause if all endpoints have failed. */
+    boolean markUnavailable(EndpointClient client, String error) {
+        boolean wasAvailable = endpoints.markUnavailable(client, error);
         long ms = spreadMs;
         if (ms > 0 && endpoints.pauseIfAllFailed(LONG_OUTAGE_MS)) {
             awaitTurn(1 + random.nextLong(ms));
         }
-    }
-
-    void close() {
-        closed = true;
+        return wasAvailable;
     }
 
     private void awaitTurn(long delayMs) {
@@ -72,7 +69,7 @@ final class ReturnPacer {
     }
 
     private void attempt(List<EndpointClient> untried) {
-        if (closed) {
+        if (endpoints.isClosed()) {
             return;
         }
         if (untried.isEmpty()) {
@@ -81,33 +78,25 @@ final class ReturnPacer {
         }
         EndpointClient client = untried.remove(random.nextInt(untried.size()));
         long askedNanos = System.nanoTime();
-        hasLeader(client)
-                .onComplete(
-                        leader -> {
-                            if (leader && System.nanoTime() - askedNanos < TimeUnit.MILLISECONDS.toNanos(QUICK_MS)) {
-                                patientUntilNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(spreadMs);
-                                endpoints.resumeAt(client);
-                            } else {
-                                // A member without a leader may be the only one, but a slow one stands for all.
-                                attempt(leader ? List.of() : untried);
-                            }
-                        },
-                        cause -> attempt(untried));
+        hasLeader(client).onSuccess(leader -> {
+            if (leader && System.nanoTime() - askedNanos < TimeUnit.MILLISECONDS.toNanos(QUICK_MS)) {
+                patientUntilNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(spreadMs);
+                endpoints.resumeAt(client);
+            } else {
+                // A member without a leader may be the only one, but a slow one stands for all.
+                attempt(leader ? List.of() : untried);
+            }
+        });
     }
 
-    /** A member that wants a login for its status counts as one with a leader. */
+    /** False without a response. A member that wants a login for its status counts as one with a leader. */
     private static Future<Boolean> hasLeader(EndpointClient client) {
         return client.unchecked()
                 .unary(EtcdMethod.STATUS, new byte[0], CallContext.internal(false, 2 * QUICK_MS))
-                .transform((status, cause) -> {
-                    if (cause != null) {
-                        boolean responded = cause instanceof EtcdException error
-                                && error.code() != GrpcStatus.UNAVAILABLE
-                                && error.code() != GrpcStatus.DEADLINE_EXCEEDED;
-                        return responded ? Future.succeededFuture(true) : Future.failedFuture(cause);
-                    }
-                    return Requests.parseResponse(StatusResponse.parser(), status)
-                            .map(parsed -> parsed.getLeader() != 0);
-                });
+                .compose(status -> Requests.parseResponse(StatusResponse.parser(), status))
+                .map(status -> status.getLeader() != 0)
+                .otherwise(cause -> cause instanceof EtcdException error
+                        && error.code() != GrpcStatus.UNAVAILABLE
+                        && error.code() != GrpcStatus.DEADLINE_EXCEEDED);
     }
 }

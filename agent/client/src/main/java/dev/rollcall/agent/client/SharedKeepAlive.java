@@ -17,7 +17,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -60,7 +59,9 @@ final class SharedKeepAlive {
     private final Map<Long, Deque<Renewal>> pending = new HashMap<>();
     private final Set<Renewal> unsent = new LinkedHashSet<>();
     private @Nullable StreamCall stream;
-    private int generation;
+    /** The sink of the stream that is open or being opened. */
+    private @Nullable Responses responses;
+
     private int count;
     private boolean inBackoff;
     private boolean backoffDue;
@@ -108,20 +109,17 @@ final class SharedKeepAlive {
     }
 
     private void flush() {
-        if (stream == null && !open()) {
+        if (closed || unsent.isEmpty() || (stream == null && !open())) {
             return;
         }
         for (Renewal renewal : List.copyOf(unsent)) {
-            StreamCall target = stream;
-            if (target == null) {
+            if (stream == null) {
                 return;
             }
             unsent.remove(renewal);
             renewal.sent = true;
-            target.message(StoreIds.ask(LeaseKeepAliveRequest.newBuilder())
-                    .setID(renewal.leaseId)
-                    .build()
-                    .toByteArray());
+            var request = LeaseKeepAliveRequest.newBuilder().setID(renewal.leaseId);
+            stream.message(StoreIds.ask(request).build().toByteArray());
         }
     }
 
@@ -135,9 +133,10 @@ final class SharedKeepAlive {
             return false;
         }
         backoffDue = true;
-        int streamGeneration = ++generation;
-        StreamCall opened = backend.open(EtcdMethod.LEASE_KEEP_ALIVE, REQUIRE_LEADER, new Responses(streamGeneration));
-        if (streamGeneration != generation) {
+        Responses sink = new Responses();
+        responses = sink;
+        StreamCall opened = backend.open(EtcdMethod.LEASE_KEEP_ALIVE, REQUIRE_LEADER, sink);
+        if (responses != sink) {
             // The stream ended while it was being opened.
             return false;
         }
@@ -148,9 +147,7 @@ final class SharedKeepAlive {
     private void resume() {
         inBackoff = false;
         backoffDue = false;
-        if (!closed && !unsent.isEmpty()) {
-            flush();
-        }
+        flush();
     }
 
     private void receive(byte[] message) {
@@ -179,39 +176,28 @@ final class SharedKeepAlive {
      * next renewal.
      */
     private void expire(Renewal renewal) {
-        boolean sent = renewal.sent;
         remove(renewal);
         renewal.outcome.fail(EtcdError.TIMEOUT.exception());
-        if (sent) {
+        if (renewal.sent) {
             drop(EtcdError.TIMEOUT_CONNECTION_LOST.exception());
         }
     }
 
+    /** Drops the stream, and fails the renewals that were sent on it. The others are sent on the next one. */
     private void drop(EtcdException cause) {
         StreamCall broken = stream;
-        generation++;
+        responses = null;
         stream = null;
         if (broken != null) {
             broken.cancel();
         }
-        failSent(cause);
-    }
-
-    /** Fails the renewals that were sent on the lost stream. The others are sent on the next one. */
-    private void failSent(EtcdException cause) {
-        List<Renewal> lost = new ArrayList<>();
-        for (Deque<Renewal> renewals : pending.values()) {
-            for (Renewal renewal : renewals) {
-                if (renewal.sent || closed) {
-                    lost.add(renewal);
-                }
-            }
-        }
+        List<Renewal> lost = pending.values().stream()
+                .flatMap(Deque::stream)
+                .filter(renewal -> renewal.sent || closed)
+                .toList();
         lost.forEach(this::remove);
         lost.forEach(renewal -> renewal.outcome.fail(cause));
-        if (!closed && !unsent.isEmpty()) {
-            flush();
-        }
+        flush();
     }
 
     private void remove(Renewal renewal) {
@@ -228,25 +214,18 @@ final class SharedKeepAlive {
 
     /** Receives the responses of one stream and ignores those of earlier streams. */
     private final class Responses implements StreamSink {
-        private final int streamGeneration;
-
-        Responses(int streamGeneration) {
-            this.streamGeneration = streamGeneration;
-        }
-
         @Override
         public void send(byte[] message) {
-            if (streamGeneration == generation) {
+            if (responses == this) {
                 receive(message);
             }
         }
 
         @Override
         public void end(@Nullable EtcdException error) {
-            if (streamGeneration == generation) {
-                generation++;
-                stream = null;
-                failSent(error == null ? EtcdError.TIMEOUT_CONNECTION_LOST.exception() : error);
+            if (responses == this) {
+                stream = null; // it needs no cancellation
+                drop(error == null ? EtcdError.TIMEOUT_CONNECTION_LOST.exception() : error);
             }
         }
     }

@@ -76,9 +76,8 @@ final class SharedWatchStream implements StreamSink {
     }
 
     private void abort(EtcdException error) {
-        StreamCall open = stream;
-        if (!ended && open != null) {
-            open.cancel();
+        if (!ended && stream != null) {
+            stream.cancel();
         }
         end(error);
     }
@@ -127,9 +126,8 @@ final class SharedWatchStream implements StreamSink {
     }
 
     private void write(byte[] message) {
-        StreamCall open = stream;
-        if (!ended && open != null) {
-            open.message(message);
+        if (!ended && stream != null) {
+            stream.message(message);
         }
     }
 
@@ -162,10 +160,8 @@ final class SharedWatchStream implements StreamSink {
 
         private void cancelAtServer() {
             if (created.remove(id) != null) {
-                write(WatchRequest.newBuilder()
-                        .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
-                        .build()
-                        .toByteArray());
+                var cancel = WatchCancelRequest.newBuilder().setWatchId(id);
+                write(WatchRequest.newBuilder().setCancelRequest(cancel).build().toByteArray());
             }
         }
     }

@@ -1,19 +1,17 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.PartsReceiver;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** One unary call. Completes exactly once, at its deadline at the latest; with a response in parts, when that begins. */
 final class UnaryCall implements GrpcCall.Listener {
-
-    private final Vertx vertx;
     private final EndpointClient client;
     private final Promise<byte[]> outcome = Promise.promise();
     private final @Nullable PartsReceiver receiver;
@@ -24,28 +22,24 @@ final class UnaryCall implements GrpcCall.Listener {
     private boolean abandoned;
     private boolean ended;
 
-    UnaryCall(Vertx vertx, EndpointClient client, @Nullable PartsReceiver receiver) {
-        this.receiver = receiver;
-        this.vertx = vertx;
+    UnaryCall(EndpointClient client, CallContext context) {
         this.client = client;
+        this.receiver = context.receiver();
     }
 
-    void begin(Future<GrpcCall> call, byte[] message, long timeoutMs) {
+    /** Sends the request. Fails with {@link UnsentException} if the call certainly had no effect. */
+    Future<byte[]> begin(Future<GrpcCall> call, byte[] message, long timeoutMs) {
         client.addPendingCalls(1);
-        timer = vertx.setTimer(timeoutMs, id -> expire());
+        timer = client.vertx.setTimer(timeoutMs, id -> expire());
         call.onComplete(ready -> send(ready, message), this::fail);
-    }
-
-    Future<byte[]> outcome() {
         return outcome.future();
     }
 
     /** The response is no longer needed. The call is cancelled, unless the connection has had too many cancellations. */
     void abandon() {
         abandoned = true;
-        GrpcCall call = sent;
-        if (call != null && (call.holdsMemory() || client.mayCancel()) && end()) {
-            call.cancel();
+        if (sent != null && (sent.holdsMemory() || client.mayCancel()) && end()) {
+            sent.cancel();
         }
     }
 
@@ -56,14 +50,12 @@ final class UnaryCall implements GrpcCall.Listener {
 
     @Override
     public boolean takesParts(int bytes) {
-        GrpcCall call = sent;
-        if (receiver == null || call == null || abandoned || !end()) {
+        if (receiver == null || sent == null || abandoned || !end()) {
             return false;
         }
         client.responseReceived();
-        ForwardedParts large = new ForwardedParts(client, call, bytes);
-        parts = large;
-        outcome.complete(receiver.offer(large));
+        parts = new ForwardedParts(sent, bytes);
+        outcome.complete(receiver.offer(parts));
         return true;
     }
 
@@ -102,13 +94,12 @@ final class UnaryCall implements GrpcCall.Listener {
     @Override
     public void ended(@Nullable EtcdException status) {
         client.responseReceived();
-        byte[] message = response;
         if (status != null) {
             fail(status);
-        } else if (message == null) {
+        } else if (response == null) {
             fail(new EtcdException(GrpcStatus.INTERNAL, "grpc: response without a message"));
         } else if (end()) {
-            outcome.complete(message);
+            outcome.complete(response);
         }
     }
 
@@ -119,9 +110,7 @@ final class UnaryCall implements GrpcCall.Listener {
         } else if (TransportErrors.isBroken(cause)) {
             fail(EtcdError.TIMEOUT_CONNECTION_LOST.exception());
         } else {
-            fail(new EtcdException(
-                    GrpcStatus.UNKNOWN,
-                    "rollcall: endpoint " + client.endpoint() + ": " + TransportErrors.reason(cause)));
+            fail(client.error(GrpcStatus.UNKNOWN, TransportErrors.reason(cause)));
         }
     }
 
@@ -146,7 +135,7 @@ final class UnaryCall implements GrpcCall.Listener {
             return false;
         }
         ended = true;
-        vertx.cancelTimer(timer);
+        client.vertx.cancelTimer(timer);
         client.addPendingCalls(-1);
         return true;
     }

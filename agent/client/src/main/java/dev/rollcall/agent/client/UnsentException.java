@@ -1,37 +1,21 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.storage.api.EtcdException;
-
 /** A call that certainly had no effect, so that even a write can be retried at another endpoint. */
 final class UnsentException extends RuntimeException {
+    /** Whether this client has too many open calls. Otherwise the endpoint is unavailable. */
+    final boolean overloaded;
 
-    private final EtcdException status;
-
-    /**
-     * Creates an exception with the status UNAVAILABLE.
-     *
-     * @param reason short reason, printed after the endpoint's name
-     */
+    /** @param reason why the endpoint is unavailable, printed after its name */
     UnsentException(String reason) {
-        this(reason, new EtcdException(GrpcStatus.UNAVAILABLE, "rollcall: " + reason));
+        this(reason, false);
     }
 
-    /**
-     * Creates an exception.
-     *
-     * @param status the error for the caller if no other endpoint is available
-     */
-    UnsentException(String reason, EtcdException status) {
+    UnsentException(String reason, boolean overloaded) {
         super(reason, null, false, false);
-        this.status = status;
+        this.overloaded = overloaded;
     }
 
     String reason() {
         return String.valueOf(getMessage());
-    }
-
-    EtcdException status() {
-        return status;
     }
 }

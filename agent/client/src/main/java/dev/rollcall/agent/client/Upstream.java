@@ -13,7 +13,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -51,7 +50,6 @@ public final class Upstream implements Backend {
     private final ClientOptions options;
     private final Random random;
     private final long heapBytes;
-    private final long maxPendingBytes;
     private final AtomicLong pendingBytes = new AtomicLong();
     private final ReceiveMemory memory;
     private final Set<Endpoint> given;
@@ -69,7 +67,6 @@ public final class Upstream implements Backend {
     private volatile @Nullable Upstream origin;
 
     private @Nullable Admission admission;
-    private volatile boolean closed;
 
     /** A watch of this process. Its owner reopens it at the next revision when it ends. */
     private record OwnWatch(Context context, ClientStream stream) {}
@@ -99,12 +96,14 @@ public final class Upstream implements Backend {
             Random random,
             long heapBytes,
             @Nullable Upstream origin) {
+        if (endpoints.isEmpty()) {
+            throw new IllegalArgumentException("no endpoints");
+        }
         this.vertx = vertx;
         this.random = random;
         this.heapBytes = heapBytes;
         this.origin = origin;
         this.options = options;
-        this.maxPendingBytes = heapBytes / 8;
         this.memory = new ReceiveMemory(heapBytes);
         this.given = Set.copyOf(endpoints);
         this.isFork = origin != null;
@@ -113,12 +112,10 @@ public final class Upstream implements Backend {
         List<Endpoint> order = new ArrayList<>(given);
         order.sort((a, b) -> a.toString().compareTo(b.toString()));
         Collections.shuffle(order, random);
-        for (Endpoint endpoint : order) {
-            clients.put(endpoint, newClient(endpoint));
-        }
-        this.set = new EndpointSet(order.stream().map(this::client).toList(), random);
+        this.set = new EndpointSet(random);
+        order.forEach(this::add);
         this.pacer = new ReturnPacer(context, set, random);
-        this.probes = new EndpointProbes(vertx, set, pacer, () -> closed, this::suspect);
+        this.probes = new EndpointProbes(vertx, set, pacer, this::suspect);
         if (origin == null) {
             ticker.start();
         }
@@ -195,7 +192,7 @@ public final class Upstream implements Backend {
      * @param members client addresses of all members; ignored if there are none
      */
     public synchronized void setMembers(Collection<Endpoint> members) {
-        if (closed || members.isEmpty()) {
+        if (set.isClosed() || members.isEmpty()) {
             return;
         }
         forks.forEach(fork -> fork.setMembers(members));
@@ -209,18 +206,18 @@ public final class Upstream implements Backend {
         }
         for (Endpoint member : members) {
             if (clients.size() < MAX_ENDPOINTS && clients.keySet().stream().noneMatch(member::isSameAs)) {
-                EndpointClient client = newClient(member);
-                if (admission != null) {
-                    client.admitBy(admission);
-                }
-                clients.put(member, client);
-                set.add(client);
+                add(member);
             }
         }
     }
 
-    private EndpointClient newClient(Endpoint endpoint) {
-        return new EndpointClient(vertx, endpoint, options, memory, ticker::checkWithin);
+    private void add(Endpoint endpoint) {
+        EndpointClient client = new EndpointClient(vertx, endpoint, options, memory, ticker::checkWithin);
+        if (admission != null) {
+            client.admitBy(admission);
+        }
+        clients.put(endpoint, client);
+        set.add(client);
     }
 
     private EndpointClient client(Endpoint endpoint) {
@@ -246,11 +243,7 @@ public final class Upstream implements Backend {
      * without a connection, for a member without data, and for an etcd server.
      */
     public Future<Long> dataAgeMs() {
-        EndpointClient current = set.current();
-        SocketAddress address = current.remoteAddress();
-        return address == null
-                ? Future.failedFuture("no connection to " + current.endpoint())
-                : MemberDataAge.query(vertx, current.endpoint(), address, options);
+        return set.current().dataAgeMs();
     }
 
     /** Closes the current connection, which fails all calls and streams on it. The next call reconnects. */
@@ -281,8 +274,7 @@ public final class Upstream implements Backend {
 
     /** Closes all connections. */
     public synchronized Future<Void> close() {
-        closed = true;
-        pacer.close();
+        set.markClosed();
         if (!isFork) {
             ticker.close();
         }
@@ -296,12 +288,11 @@ public final class Upstream implements Backend {
     public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
         activate();
         long pending = pendingBytes.addAndGet(request.length);
-        if (pending > maxPendingBytes && pending > request.length && !context.isInternal()) {
+        if (pending > heapBytes / 8 && pending > request.length && !context.isInternal()) {
             pendingBytes.addAndGet(-request.length);
             return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
-        long timeoutMs = context.timeoutMs() > 0 ? context.timeoutMs() : options.callTimeoutMs();
-        return new Attempts(method, request, context, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs))
+        return new Attempts(method, request, context)
                 .begin()
                 .onComplete(done -> pendingBytes.addAndGet(-request.length));
     }
@@ -337,7 +328,7 @@ public final class Upstream implements Backend {
         }
     }
 
-    private Future<ClientStream.Opened> open(EtcdMethod method, CallContext context, EndpointSet.Round round) {
+    private Future<GrpcCall> open(EtcdMethod method, CallContext context, EndpointSet.Round round) {
         EndpointClient client = round.next();
         if (client == null) {
             return Future.failedFuture(unreachable());
@@ -345,22 +336,17 @@ public final class Upstream implements Backend {
         return client.request(method, context).transform((request, cause) -> {
             if (cause == null) {
                 set.markAvailable(client);
-                return Future.succeededFuture(new ClientStream.Opened(client, request));
+                return Future.succeededFuture(request);
             }
             if (cause instanceof UnsentException unsent) {
-                if (unsent.status().code() != GrpcStatus.UNAVAILABLE) {
-                    return Future.failedFuture(unsent.status());
+                if (unsent.overloaded) {
+                    return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
                 }
-                markUnavailable(client, unsent.reason());
+                pacer.markUnavailable(client, unsent.reason());
                 return open(method, context, round);
             }
             return Future.failedFuture(cause);
         });
-    }
-
-    private void markUnavailable(EndpointClient client, String error) {
-        set.markUnavailable(client, error);
-        pacer.failed();
     }
 
     private EtcdException unreachable() {
@@ -394,7 +380,7 @@ public final class Upstream implements Backend {
 
     /** Moves idempotent calls and own watches to other endpoints. */
     private void suspect(EndpointClient unresponsive) {
-        if (closed || set.size() == 1) {
+        if (set.isClosed() || set.size() == 1) {
             return;
         }
         LOG.debug("endpoint {} is unresponsive, moving calls to other endpoints", unresponsive.endpoint());
@@ -417,11 +403,12 @@ public final class Upstream implements Backend {
         /** Attempts without a response. */
         private final List<UnaryCall> inFlight = new ArrayList<>(1);
 
-        Attempts(EtcdMethod method, byte[] message, CallContext call, long deadlineNanos) {
+        Attempts(EtcdMethod method, byte[] message, CallContext call) {
             this.method = method;
             this.message = message;
             this.call = call;
-            this.deadlineNanos = deadlineNanos;
+            long timeoutMs = call.timeoutMs() > 0 ? call.timeoutMs() : options.callTimeoutMs();
+            this.deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         }
 
         Future<byte[]> begin() {
@@ -457,25 +444,22 @@ public final class Upstream implements Backend {
             if (client != null) {
                 attempt(client, leftMs);
             } else if (inFlight.isEmpty()) {
-                EtcdException error = lastError;
-                outcome.fail(error != null ? error : leftMs > 0 ? unreachable() : deadlineExceeded());
+                outcome.fail(lastError != null ? lastError : leftMs > 0 ? unreachable() : deadlineExceeded());
             }
         }
 
         private void attempt(EndpointClient client, long timeoutMs) {
-            UnaryCall attempt = client.attempt(client.request(method, call), message, timeoutMs, call.receiver());
+            UnaryCall attempt = new UnaryCall(client, call);
             inFlight.add(attempt);
-            attempt.outcome()
-                    .onComplete(
-                            response -> {
-                                inFlight.remove(attempt);
-                                set.markAvailable(client);
-                                outcome.tryComplete(response);
-                            },
-                            cause -> {
-                                inFlight.remove(attempt);
-                                handleFailure(client, cause);
-                            });
+            attempt.begin(client.request(method, call), message, timeoutMs).onComplete(response -> {
+                inFlight.remove(attempt);
+                if (response.succeeded()) {
+                    set.markAvailable(client);
+                    outcome.tryComplete(response.result());
+                } else {
+                    handleFailure(client, response.cause());
+                }
+            });
         }
 
         private void handleFailure(EndpointClient client, Throwable cause) {
@@ -483,10 +467,10 @@ public final class Upstream implements Backend {
                 // It may have been too short, so it says nothing about the endpoint.
                 outcome.tryFail(cause instanceof UnsentException ? deadlineExceeded() : cause);
             } else if (cause instanceof UnsentException unsent) {
-                if (unsent.status().code() == GrpcStatus.UNAVAILABLE) {
-                    markUnavailable(client, unsent.reason());
+                if (unsent.overloaded) {
+                    lastError = EtcdError.TOO_MANY_REQUESTS.exception();
                 } else {
-                    lastError = unsent.status();
+                    pacer.markUnavailable(client, unsent.reason());
                 }
                 next();
             } else if (cause instanceof EtcdException error && isRetriable(error)) {

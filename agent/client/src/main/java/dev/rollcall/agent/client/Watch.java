@@ -15,7 +15,19 @@ public final class Watch {
     private final Promise<Void> ended = Promise.promise();
 
     Watch(EventLoop loop, EtcdSource source, Consumer<Event> listener) {
-        KeyMirror<Event> mirror = KeyMirror.ofChanges(loop, source, new Events(listener), 0);
+        KeyMirror.Listener<Event> changes = new KeyMirror.Listener<>() {
+            @Override
+            public void changed(long revision, List<Event> events) {
+                opened.tryComplete();
+                events.forEach(listener);
+            }
+
+            @Override
+            public void lost(String reason) {
+                ended.tryFail(EtcdError.COMPACTED.exception());
+            }
+        };
+        KeyMirror<Event> mirror = KeyMirror.ofChanges(loop, source, changes, 0);
         loop.run(mirror::start);
         ended.future().onSuccess(closed -> loop.run(mirror::close));
     }
@@ -36,24 +48,5 @@ public final class Watch {
     /** Ends the watch. The listener may still be called for events that were received before. */
     public void close() {
         ended.tryComplete();
-    }
-
-    private final class Events implements KeyMirror.Listener<Event> {
-        private final Consumer<Event> listener;
-
-        private Events(Consumer<Event> listener) {
-            this.listener = listener;
-        }
-
-        @Override
-        public void changed(long revision, List<Event> events) {
-            opened.tryComplete();
-            events.forEach(listener);
-        }
-
-        @Override
-        public void lost(String reason) {
-            ended.tryFail(EtcdError.COMPACTED.exception());
-        }
     }
 }
