@@ -38,10 +38,8 @@ record Annotations(
     static Annotations of(Service service, SyncOptions.Direction direction) {
         Map<String, String> given = service.getMetadata().getAnnotations();
         if (given.containsKey(TARGET)) {
-            require(
-                    !registers(given),
-                    TARGET,
-                    "remove it or " + REGISTER + ", because instances would come back in a loop");
+            String loop = "remove it or " + REGISTER + ", because instances would come back in a loop";
+            require(!registers(given), TARGET, loop);
             require(direction != SyncOptions.Direction.in, TARGET, "the sync runs with --direction in");
             require(service.getSpec().getSelector().isEmpty(), TARGET, "remove the selector of the Service");
             requireEndpoints(service, TARGET);
@@ -55,25 +53,16 @@ record Annotations(
         String name = text(given, REGISTER);
         String port = text(given, PORT);
         String weight = text(given, WEIGHT);
-        require(
-                port.isEmpty() || service.getSpec().getPorts().stream().anyMatch(one -> port.equals(one.getName())),
-                PORT,
-                "give the name of a port of the Service");
-        require(
-                weight.isEmpty() || (weight.matches("[1-9]\\d{0,4}") && Integer.parseInt(weight) <= 65_535),
-                WEIGHT,
-                "give a number from 1 to 65535");
-        require(
-                items(given, SHARED_WITH).stream().allMatch(DnsLabel::isLegal),
-                SHARED_WITH,
-                "give names of namespaces, separated by commas");
-        return new Annotations(
-                name.equalsIgnoreCase("true") ? service.getMetadata().getName() : Labels.requireName(REGISTER, name),
-                port,
-                items(given, TAGS),
-                weight.isEmpty() ? ServiceDefinition.DEFAULT_WEIGHT : Integer.parseInt(weight),
-                items(given, SHARED_WITH),
-                List.of());
+        boolean hasPort = service.getSpec().getPorts().stream().anyMatch(one -> port.equals(one.getName()));
+        require(port.isEmpty() || hasPort, PORT, "give the name of a port of the Service");
+        boolean inRange = weight.matches("[1-9]\\d{0,4}") && Integer.parseInt(weight) <= 65_535;
+        require(weight.isEmpty() || inRange, WEIGHT, "give a number from 1 to 65535");
+        List<String> sharedWith = items(given, SHARED_WITH);
+        boolean legal = sharedWith.stream().allMatch(DnsLabel::isLegal);
+        require(legal, SHARED_WITH, "give names of namespaces, separated by commas");
+        name = name.equalsIgnoreCase("true") ? service.getMetadata().getName() : Labels.requireName(REGISTER, name);
+        int number = weight.isEmpty() ? ServiceDefinition.DEFAULT_WEIGHT : Integer.parseInt(weight);
+        return new Annotations(name, port, items(given, TAGS), number, sharedWith, List.of());
     }
 
     /** Describes the first annotation or label that has no effect; empty if there is none. */
@@ -114,10 +103,8 @@ record Annotations(
     }
 
     private static void requireEndpoints(Service service, String key) {
-        require(
-                !"ExternalName".equals(service.getSpec().getType()),
-                key,
-                "a Service of the type ExternalName has no endpoints");
+        String type = service.getSpec().getType();
+        require(!"ExternalName".equals(type), key, "a Service of the type ExternalName has no endpoints");
     }
 
     private static String text(Map<String, String> given, String key) {

@@ -82,11 +82,8 @@ final class ClusterContent {
     /** Half of the room is kept for namespaces that have few Services. */
     private boolean hasRoomFor(KubeService service) {
         int limit = options.maxEndpoints() / 2;
-        boolean fits = services.size() < limit / 2
-                || (services.size() < limit
-                        && services.subMap(service.namespace() + "/", service.namespace() + "0")
-                                        .size()
-                                < limit / 10);
+        Map<String, Watched> ofNamespace = services.subMap(service.namespace() + "/", service.namespace() + "0");
+        boolean fits = services.size() < limit / 2 || (services.size() < limit && ofNamespace.size() < limit / 10);
         if (!fits && !warned) {
             warned = true;
             LOG.warn("Service {} and further ones are not synced: give the sync more memory", service.key());
@@ -99,10 +96,8 @@ final class ClusterContent {
         // Its label may have named another Service before.
         remove(budgetKey(meta.getNamespace(), meta.getName()));
         if (!deleted) {
-            put(
-                    get(meta.getNamespace(), meta.getLabels().getOrDefault(Slice.SERVICE_LABEL, ""))
-                            .service(),
-                    Slice.of(given));
+            String owner = meta.getLabels().getOrDefault(Slice.SERVICE_LABEL, "");
+            put(get(meta.getNamespace(), owner).service(), Slice.of(given));
         }
     }
 

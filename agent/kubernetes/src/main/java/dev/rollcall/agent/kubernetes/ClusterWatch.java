@@ -116,10 +116,8 @@ final class ClusterWatch implements Runnable {
             Listable<? extends KubernetesResourceList<T>> scope, long limit, Consumer<T> items) {
         ListMeta position = new ListMeta();
         do {
-            KubernetesResourceList<T> page = scope.list(new ListOptionsBuilder()
-                    .withLimit(limit)
-                    .withContinue(position.getContinue())
-                    .build());
+            var next = new ListOptionsBuilder().withLimit(limit).withContinue(position.getContinue());
+            KubernetesResourceList<T> page = scope.list(next.build());
             page.getItems().forEach(items);
             position = page.getMetadata();
         } while (position.getContinue() != null && !position.getContinue().isEmpty());
@@ -156,10 +154,8 @@ final class ClusterWatch implements Runnable {
 
         private synchronized void open() {
             for (var scope : scopes(client.services())) {
-                watch(
-                        scope,
-                        list(scope, SERVICES_PER_PAGE, service -> content.apply(service, false, last)),
-                        this::serviceChanged);
+                String version = list(scope, SERVICES_PER_PAGE, service -> content.apply(service, false, last));
+                watch(scope, version, this::serviceChanged);
             }
             for (var scope : scopes(client.discovery().v1().endpointSlices())) {
                 watch(scope, list(scope, SLICES_PER_PAGE, slice -> content.apply(slice, false)), content::apply);
@@ -171,22 +167,16 @@ final class ClusterWatch implements Runnable {
         private <T> void watch(Watchable<T> scope, String version, BiConsumer<T, Boolean> apply) {
             Events<T> stream = new Events<>(apply);
             streams.add(stream);
-            watches.add(scope.watch(
-                    new ListOptionsBuilder()
-                            .withResourceVersion(version)
-                            .withAllowWatchBookmarks(true)
-                            .build(),
-                    stream));
+            var from = new ListOptionsBuilder().withResourceVersion(version).withAllowWatchBookmarks(true);
+            watches.add(scope.watch(from.build(), stream));
         }
 
         private void serviceChanged(Service service, boolean deleted) {
             if (content.apply(service, deleted, content)) {
                 ObjectMeta meta = service.getMetadata();
                 var slices = client.discovery().v1().endpointSlices().inNamespace(meta.getNamespace());
-                list(
-                        slices.withLabel(Slice.SERVICE_LABEL, meta.getName()),
-                        SLICES_PER_PAGE,
-                        slice -> content.apply(slice, false));
+                var ofService = slices.withLabel(Slice.SERVICE_LABEL, meta.getName());
+                list(ofService, SLICES_PER_PAGE, slice -> content.apply(slice, false));
             }
         }
 

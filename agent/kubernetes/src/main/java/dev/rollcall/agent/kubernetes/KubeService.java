@@ -47,16 +47,10 @@ record KubeService(
                 && (meta.getDeletionTimestamp() != null || !spec.getSelector().isEmpty())) {
             valid = Annotations.NONE;
         }
+        List<Slice.Port> all = spec.getPorts().stream().map(Slice.Port::of).toList();
+        String since = meta.getCreationTimestamp();
         return new KubeService(
-                namespace,
-                name,
-                meta.getUid(),
-                meta.getCreationTimestamp(),
-                spec.getIpFamilies(),
-                spec.getClusterIPs(),
-                spec.getPorts().stream().map(Slice.Port::of).toList(),
-                valid,
-                wrong);
+                namespace, name, meta.getUid(), since, spec.getIpFamilies(), spec.getClusterIPs(), all, valid, wrong);
     }
 
     String key() {

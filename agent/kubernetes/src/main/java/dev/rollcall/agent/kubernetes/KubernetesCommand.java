@@ -84,27 +84,20 @@ public final class KubernetesCommand implements ExternalCommand {
                     "--cluster: use 1 to " + MAX_CLUSTER_LENGTH + " lower-case letters, digits and inner hyphens");
             List<String> scope =
                     namespaces.stream().map(String::strip).distinct().toList();
-            refuseIf(
-                    !scope.stream().allMatch(DnsLabel::isLegal),
-                    "--namespaces: give names in lower case, separated by commas");
+            boolean legal = scope.stream().allMatch(DnsLabel::isLegal);
+            refuseIf(!legal, "--namespaces: give names in lower case, separated by commas");
             Duration expiry = Objects.requireNonNullElse(GoDuration.parse(expireAfter), Duration.ZERO);
             refuseIf(
                     expiry.toSeconds() < MIN_EXPIRY_SECONDS,
                     "--expire-after: give " + MIN_EXPIRY_SECONDS + "s or more, such as 30m or 24h");
-            String given = listen;
+            String given = listen == null ? null : listen.replaceFirst("^:?(?=\\d+$)", "0.0.0.0:");
             Authority address = given == null
                     ? null
-                    : parse(
-                            "--listen: ",
-                            () -> Authority.parse(given.replaceFirst("^:?(?=\\d+$)", "0.0.0.0:"))
-                                    .requirePort());
+                    : parse("--listen: ", () -> Authority.parse(given).requirePort());
             int maxEndpoints = (int) (Runtime.getRuntime().maxMemory() / ENDPOINT_BYTES);
+            SyncOptions options = new SyncOptions(cluster, scope, direction, expiry, maxEndpoints);
             try {
-                SyncProcess.run(
-                        new SyncOptions(cluster, scope, direction, expiry, maxEndpoints),
-                        kubeconfig,
-                        address,
-                        this::lastingBackend);
+                SyncProcess.run(options, kubeconfig, address, this::lastingBackend);
             } catch (IllegalArgumentException invalid) {
                 throw usage(String.valueOf(invalid.getMessage()));
             }

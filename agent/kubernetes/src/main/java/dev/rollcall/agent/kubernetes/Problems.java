@@ -102,10 +102,7 @@ final class Problems {
                 .withFirstTimestamp(now)
                 .withLastTimestamp(now)
                 .build();
-        return client.v1()
-                .events()
-                .inNamespace(service.namespace())
-                .resource(event)
-                .create();
+        var events = client.v1().events().inNamespace(service.namespace());
+        return events.resource(event).create();
     }
 }

@@ -64,16 +64,11 @@ record Slice(
             Status status = Boolean.TRUE.equals(conditions.getTerminating())
                     ? Status.DRAINING
                     : Boolean.FALSE.equals(conditions.getReady()) ? Status.CRITICAL : Status.PASSING;
-            String pod = endpoint.getTargetRef() == null
-                    ? ""
-                    : text(endpoint.getTargetRef().getName());
-            return new Member(
-                    endpoint.getAddresses().get(0),
-                    status,
-                    text(endpoint.getZone()),
-                    pod,
-                    text(endpoint.getNodeName()),
-                    text(endpoint.getHostname()));
+            var target = endpoint.getTargetRef();
+            String pod = target == null ? "" : text(target.getName());
+            String address = endpoint.getAddresses().get(0);
+            String node = text(endpoint.getNodeName());
+            return new Member(address, status, text(endpoint.getZone()), pod, node, text(endpoint.getHostname()));
         }
 
         /** A drained instance is not serving, because kube-proxy would use it as a last resort. */
@@ -101,14 +96,9 @@ record Slice(
                 .flatMap(List::stream)
                 .map(Member::of)
                 .toList();
-        return new Slice(
-                meta.getName(),
-                meta.getResourceVersion(),
-                text(meta.getLabels().get(MANAGER_LABEL)),
-                slice.getAddressType(),
-                ports,
-                members,
-                false);
+        String manager = text(meta.getLabels().get(MANAGER_LABEL));
+        String family = slice.getAddressType();
+        return new Slice(meta.getName(), meta.getResourceVersion(), manager, family, ports, members, false);
     }
 
     Slice omit() {
@@ -117,11 +107,8 @@ record Slice(
 
     /** Kubernetes does not limit a zone or the name in a reference, so long texts count as further endpoints. */
     long size() {
-        return 1
-                + ports.size() / 8
-                + members.stream()
-                        .mapToLong(one -> 1 + (one.zone.length() + one.pod.length()) / 512)
-                        .sum();
+        var sizes = members.stream().mapToLong(one -> 1 + (one.zone.length() + one.pod.length()) / 512);
+        return 1 + ports.size() / 8 + sizes.sum();
     }
 
     /** @param stored the slice that this one replaces; null for none */

@@ -44,10 +44,8 @@ record SliceInstances(Slice slice, List<Instance> instances, String problem) {
                 .map(Slice.Port::name)
                 .orElse(null);
         if (main != null && !numbers.containsKey(main)) {
-            return none(
-                    slice,
-                    "the endpoints of the slice " + slice.name() + " lack the port '" + main
-                            + "': correct its targetPort, or choose another with " + Annotations.PORT);
+            String lack = "the endpoints of the slice " + slice.name() + " lack the port '" + main + "'";
+            return none(slice, lack + ": correct its targetPort, or choose another with " + Annotations.PORT);
         }
         int port = main == null ? 0 : numbers.getInteger(main);
         numbers.remove("");
@@ -88,31 +86,26 @@ record SliceInstances(Slice slice, List<Instance> instances, String problem) {
         String id = Labels.ofInstance(
                 member.pod().isEmpty() ? member.address() : member.pod(),
                 cluster + "/" + service.namespace() + "/" + member.address() + "/" + port);
+        ServiceAttributes names = ServiceAttributes.NONE.withNames(asked.name().equals(label) ? "" : asked.name(), "");
         InstanceDetails details = InstanceDetails.NONE
-                .withAttributes(ServiceAttributes.NONE
-                        .withNames(asked.name().equals(label) ? "" : asked.name(), "")
-                        .withPorts(ports))
+                .withAttributes(names.withPorts(ports))
                 .withReason(
                         switch (member.status()) {
                             case DRAINING -> "terminating in Kubernetes";
                             case CRITICAL -> "not ready in Kubernetes";
                             default -> "";
                         });
-        Map<String, String> meta = new TreeMap<>(Map.of(
-                NAMESPACE,
-                service.namespace(),
-                "kubernetes-service",
-                service.name(),
-                "kubernetes-node",
-                member.node()));
+        Map<String, String> meta = new TreeMap<>();
+        meta.put(NAMESPACE, service.namespace());
+        meta.put("kubernetes-service", service.name());
+        meta.put("kubernetes-node", member.node());
         meta.values().remove("");
+        Stream<String> tags = Stream.concat(Stream.of(TAG), asked.tags().stream());
         return Importer.builder(cluster, label, id, details)
                 .address(member.address(), port)
                 .status(member.status())
                 .zone(member.zone())
-                .tags(Stream.concat(Stream.of(TAG), asked.tags().stream())
-                        .distinct()
-                        .toList())
+                .tags(tags.distinct().toList())
                 .meta(meta)
                 .weight(asked.weight())
                 .build();

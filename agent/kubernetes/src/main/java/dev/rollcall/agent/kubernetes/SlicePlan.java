@@ -30,10 +30,9 @@ final class SlicePlan {
     private record Shape(String family, List<Slice.Port> ports) {
         /** Part of the name of a slice, so it must not change between releases. */
         String text() {
-            return family
-                    + ports.stream()
-                            .map(port -> "/" + port.name() + "=" + port.number())
-                            .collect(Collectors.joining());
+            return ports.stream()
+                    .map(port -> "/" + port.name() + "=" + port.number())
+                    .collect(Collectors.joining("", family, ""));
         }
     }
 
@@ -58,10 +57,8 @@ final class SlicePlan {
                         ? Status.PASSING
                         : one.status() == Status.DRAINING ? Status.DRAINING : Status.CRITICAL;
                 String hostname = named ? Labels.of(one.address()) : "";
-                add(
-                        one,
-                        new Slice.Member(NetUtil.toAddressString(address), status, one.zone(), "", "", hostname),
-                        portChosen);
+                var member = new Slice.Member(NetUtil.toAddressString(address), status, one.zone(), "", "", hostname);
+                add(one, member, portChosen);
             }
         }
     }
@@ -110,9 +107,8 @@ final class SlicePlan {
                     .collect(Collectors.groupingBy(
                             member -> Math.floorMod(member.address().hashCode(), count)))
                     .forEach((index, part) -> {
-                        String name = Labels.ofInstance(
-                                service.name(),
-                                String.join(" ", manager, service.uid(), shape.text(), index.toString()));
+                        String identity = String.join(" ", manager, service.uid(), shape.text(), index.toString());
+                        String name = Labels.ofInstance(service.name(), identity);
                         slices.add(new Slice(name, "", manager, shape.family(), shape.ports(), part, false));
                     });
         });

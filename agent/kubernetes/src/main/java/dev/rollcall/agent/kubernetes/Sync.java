@@ -67,12 +67,10 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
     public void listed(Map<String, Watched> all, String ofCluster, Set<String> denied) {
         loop.run(() -> {
             Map<String, Watched> changes = new HashMap<>(all);
-            services.forEach((key, old) -> changes.putIfAbsent(
-                    key,
-                    new Watched(
-                            KubeService.absent(
-                                    old.service().namespace(), old.service().name()),
-                            Map.of())));
+            services.forEach((key, old) -> {
+                KubeService gone = old.service();
+                changes.putIfAbsent(key, new Watched(KubeService.absent(gone.namespace(), gone.name()), Map.of()));
+            });
             changes.forEach(this::apply);
             identity = ofCluster;
             status.setDenied(denied);
@@ -140,12 +138,11 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
                 .collect(Collectors.toCollection(ArrayList::new));
         String holder = wanted.isEmpty() ? null : SliceInstances.namespaceOf(wanted.get(0));
         Claims asking = claims.get(service);
-        importer.notes()
-                .compute(
-                        service,
-                        (same, note) ->
-                                asking == null ? null : asking.decide(note == null ? holder : note, known.stream()));
-        if (asking != null) {
+        Map<String, String> notes = importer.notes();
+        if (asking == null) {
+            notes.remove(service);
+        } else {
+            notes.compute(service, (same, note) -> asking.decide(note == null ? holder : note, known.stream()));
             wanted.addAll(asking.instances());
         }
         return wanted;
@@ -154,13 +151,10 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
     @Override
     public void written(String service, String problem) {
         Claims asking = claims.getOrDefault(service, new Claims());
+        String advice = problem.endsWith("permission denied") ? "; let the user of the sync register that name" : "";
         // An outage of the store is not the problem of each Service.
-        String own = problem.isEmpty() || !importer.problem().isEmpty()
-                ? ""
-                : "cannot write the instances of " + service + ": " + problem
-                        + (problem.endsWith("permission denied")
-                                ? "; let the user of the sync register that name"
-                                : "");
+        boolean refused = !problem.isEmpty() && importer.problem().isEmpty();
+        String own = refused ? "cannot write the instances of " + service + ": " + problem + advice : "";
         for (KubeService one : asking.services()) {
             String refusal = asking.refusal(one);
             problems.set(one.key(), Problems.Kind.NotRegistered, refusal.isEmpty() ? own : refusal);
