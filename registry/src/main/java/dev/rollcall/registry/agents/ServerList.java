@@ -68,13 +68,11 @@ public final class ServerList {
             if (!urls.isEmpty()) {
                 Authority peer = authority(urls.getString(0));
                 String address = peer.host().equals("localhost") ? "127.0.0.1" : peer.host();
-                Server server = new Server(
-                        row.getString("name"), address, Math.max(0, peer.port()), row.getValue("term") != null);
-                if (isValid(server)) {
-                    servers.add(server);
-                }
+                boolean responds = row.getValue("term") != null;
+                servers.add(new Server(row.getString("name"), address, Math.max(0, peer.port()), responds));
             }
         }
+        servers.removeIf(server -> !isValid(server));
         servers.sort(Comparator.comparing(Server::name));
         return List.copyOf(servers);
     }

@@ -41,9 +41,9 @@ public class ExternalNodes {
 
     public Future<Stored> find(String name) {
         return loop.call(() -> store.find(ExternalNode.key(name))
-                .map(found -> found.map(
-                                pair -> new Stored(Optional.ofNullable(ExternalNode.decode(pair)), pair.modRevision()))
-                        .orElse(new Stored(Optional.empty(), 0))));
+                .map(found -> new Stored(
+                        found.map(ExternalNode::decode),
+                        found.map(KeyValue.Pair::modRevision).orElse(0L))));
     }
 
     /**
@@ -81,13 +81,11 @@ public class ExternalNodes {
      * @param writers returns the writer for a service
      */
     public Future<Void> copyToServices(String name, Function<String, StoreWriter> writers) {
-        return RETRY.run(() -> find(name)
-                .compose(before -> before.node()
-                        .map(node -> copy(node, writers))
-                        .orElseGet(Future::succeededFuture)
-                        .compose(copied -> find(name))
-                        .compose(after ->
-                                after.equals(before) ? Future.succeededFuture() : CompareAndRetry.conflict())));
+        return RETRY.run(() -> find(name).compose(before -> {
+            Future<Void> copied = before.node().map(node -> copy(node, writers)).orElseGet(Future::succeededFuture);
+            return copied.compose(done -> find(name))
+                    .compose(after -> after.equals(before) ? Future.succeededFuture() : CompareAndRetry.conflict());
+        }));
     }
 
     /** Any user can put a service on the node. One that cannot be changed must not hold back the others. */

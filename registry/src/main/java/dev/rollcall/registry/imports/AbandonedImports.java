@@ -5,7 +5,6 @@ import dev.rollcall.registry.imports.ImportWriter.Write;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.DnsLabel;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -62,11 +61,8 @@ public final class AbandonedImports {
     public void start() {
         stop();
         loop.run(() -> {
-            mirror = KeyMirror.ofRange(
-                    loop,
-                    StoreSource.ofPrefix(store, ImportState.PREFIX),
-                    (revision, changes) -> sources.add(changes),
-                    Sources::new);
+            StoreSource keys = StoreSource.ofPrefix(store, ImportState.PREFIX);
+            mirror = KeyMirror.ofRange(loop, keys, (revision, changes) -> sources.add(changes), Sources::new);
             mirror.start();
             tick(mirror);
         });
@@ -131,21 +127,17 @@ public final class AbandonedImports {
         Compare absent = new Compare(ImportState.ownerKey(source.name), 0);
         Compare unchanged = new Compare(key, source.revision);
         Future<Long> written = store.txn(List.of(), List.of(new Get(key)), List.of())
-                .compose(read -> {
-                    ImportState state = ImportState.decode(
-                            read.found().isEmpty() ? "" : read.found().get(0).value());
-                    return new ImportState(state.identity(), state.expireAfterMs(), sinceMs, state.notes())
-                            .write(store, source.name, absent, unchanged);
-                });
+                .map(read -> read.found().isEmpty() ? "" : read.found().get(0).value())
+                .map(ImportState::decode)
+                .map(state -> new ImportState(state.identity(), state.expireAfterMs(), sinceMs, state.notes()))
+                .compose(state -> state.write(store, source.name, absent, unchanged));
         return timed(written)
-                .map(revision ->
-                        new ImportWriter(loop, store, source.name, List.of(absent, new Compare(key, revision))));
+                .map(at -> new ImportWriter(loop, store, source.name, List.of(absent, new Compare(key, at))));
     }
 
     /** Reads the records from the store, because the table of this agent may hold only some services. */
     private void sweep(ImportWriter writer, String from, String reason, boolean expired, Promise<Void> done) {
-        KeyValue.Range range =
-                new KeyValue.Range(from, InstanceRecord.INSTANCES + Character.MAX_VALUE, PAGE, false, 0, false);
+        var range = new KeyValue.Range(from, InstanceRecord.INSTANCES + Character.MAX_VALUE, PAGE, false, 0, false);
         timed(store.range(range))
                 .compose(page -> change(writer, page.pairs(), reason, expired).map(page))
                 .onFailure(done::fail)
@@ -155,8 +147,7 @@ public final class AbandonedImports {
                     } else if (expired) {
                         Delete state = new Delete(ImportState.key(writer.source()));
                         timed(store.txn(writer.fence(), List.of(state), List.of()))
-                                .<Void>mapEmpty()
-                                .onComplete(done);
+                                .onComplete(deleted -> done.complete(), done::fail);
                     } else {
                         done.complete();
                     }
@@ -173,9 +164,7 @@ public final class AbandonedImports {
                 marks.add(own.draining(reason));
                 deletions.add(own.deletion());
             } else if (own != null && !own.instance().details().reason().equals(reason)) {
-                Instance marked =
-                        own.instance().withDetails(own.instance().details().withReason(reason));
-                marks.add(new Write(marked, own.revision(), false));
+                marks.add(own.withReason(reason));
             }
         }
         return writer.write(marks, taken -> {}).compose(marked -> writer.write(deletions, taken -> {}));
@@ -221,10 +210,8 @@ public final class AbandonedImports {
         @Override
         public void add(List<Change> changes) {
             for (Change change : changes) {
-                String name = change.pair()
-                        .key()
-                        .substring(ImportState.PREFIX.length())
-                        .split("/", 2)[0];
+                String key = change.pair().key();
+                String name = key.substring(ImportState.PREFIX.length()).split("/", 2)[0];
                 if (DnsLabel.isLegal(name) && (byName.size() < MAX_SOURCES || byName.containsKey(name))) {
                     Source source = byName.computeIfAbsent(name, Source::new);
                     source.apply(change);

@@ -36,11 +36,11 @@ record ImportWriter(EventLoopExecutor loop, KeyValue store, String source, List<
     record Write(Instance instance, long revision, boolean deletes) {
         /** The history and the protection take an instance for lost unless it was draining before its deletion. */
         Write draining(String reason) {
-            return new Write(
-                    instance.withStatus(Status.DRAINING)
-                            .withDetails(instance.details().withReason(reason)),
-                    revision,
-                    false);
+            return new Write(instance.withStatus(Status.DRAINING), revision, false).withReason(reason);
+        }
+
+        Write withReason(String reason) {
+            return new Write(instance.withDetails(instance.details().withReason(reason)), revision, false);
         }
 
         Write deletion() {
@@ -53,16 +53,15 @@ record ImportWriter(EventLoopExecutor loop, KeyValue store, String source, List<
 
         Stream<Op> operations() {
             String endpoint = InstanceRecord.endpointKey(instance.service(), instance.id());
+            if (deletes) {
+                return Stream.of(new Delete(key()), new Delete(endpoint));
+            }
+            String target = InstanceRecord.encodeEndpoint(instance).encode();
             return Stream.of(
-                    deletes
-                            ? new Delete(key())
-                            : new Put(key(), InstanceRecord.encode(instance).encode(), 0),
-                    deletes || !instance.isEndpoint() || instance.port() == 0
-                            ? new Delete(endpoint)
-                            : new Put(
-                                    endpoint,
-                                    InstanceRecord.encodeEndpoint(instance).encode(),
-                                    0));
+                    new Put(key(), InstanceRecord.encode(instance).encode(), 0),
+                    instance.isEndpoint() && instance.port() != 0
+                            ? new Put(endpoint, target, 0)
+                            : new Delete(endpoint));
         }
     }
 
@@ -70,21 +69,15 @@ record ImportWriter(EventLoopExecutor loop, KeyValue store, String source, List<
     static @Nullable Write own(String source, Pair pair) {
         Instance instance =
                 pair.value().contains("\"imported\"") ? InstanceRecord.decodeOrNull(pair.key(), pair.value()) : null;
-        return instance != null
-                        && instance.details().imported()
-                        && instance.agent().id().equals(source)
-                ? new Write(instance, pair.modRevision(), false)
-                : null;
+        if (instance == null || !instance.details().imported()) {
+            return null;
+        }
+        return instance.agent().id().equals(source) ? new Write(instance, pair.modRevision(), false) : null;
     }
 
     /** @param taken gets each instance whose id another owner has */
     Future<Void> write(List<Write> writes, Consumer<Instance> taken) {
-        if (writes.isEmpty()) {
-            return Future.succeededFuture();
-        }
-        Promise<Void> done = Promise.promise();
-        writeFrom(0, writes, taken, done);
-        return done.future();
+        return writes.isEmpty() ? Future.succeededFuture() : Future.future(done -> writeFrom(0, writes, taken, done));
     }
 
     private void writeFrom(int first, List<Write> writes, Consumer<Instance> taken, Promise<Void> done) {
@@ -109,9 +102,8 @@ record ImportWriter(EventLoopExecutor loop, KeyValue store, String source, List<
         List<Compare> conditions = new ArrayList<>(fence);
         batch.forEach(write -> conditions.add(new Compare(write.key(), write.revision())));
         List<Op> reads = batch.stream().<Op>map(write -> new Get(write.key())).toList();
-        return loop.withTimeout(
-                CALL_TIMEOUT_MS,
-                store.txn(conditions, batch.stream().flatMap(Write::operations).toList(), reads));
+        List<Op> writes = batch.stream().flatMap(Write::operations).toList();
+        return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(conditions, writes, reads));
     }
 
     /** Returns the writes that are still needed, with the revisions that the store has. An invalid record has no owner. */

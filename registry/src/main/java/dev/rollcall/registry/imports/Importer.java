@@ -95,11 +95,10 @@ public final class Importer {
         this.options = options;
         this.source = source;
         this.queue = new ReconcileQueue(loop, this::reconcile, source::written);
-        this.records = KeyMirror.ofRange(
-                loop,
-                StoreSource.ofPrefix(store, InstanceRecord.INSTANCES),
-                (revision, changes) -> Objects.requireNonNull(stored).apply(changes, queue::add),
-                Records::new);
+        KeyMirror.Listener<Change> listener =
+                (at, changes) -> Objects.requireNonNull(stored).apply(changes, queue::add);
+        this.records =
+                KeyMirror.ofRange(loop, StoreSource.ofPrefix(store, InstanceRecord.INSTANCES), listener, Records::new);
         this.stateMirror = KeyMirror.ofKeys(
                 loop,
                 StoreSource.ofKeys(store, List.of(ImportState.key(options.name()))),
@@ -176,9 +175,8 @@ public final class Importer {
     }
 
     private boolean isNameTaken() {
-        return !state.identity().isEmpty()
-                && !source.identity().isEmpty()
-                && !state.identity().equals(source.identity());
+        String own = source.identity();
+        return !state.identity().isEmpty() && !own.isEmpty() && !own.equals(state.identity());
     }
 
     private void stateRead(@Nullable Pair pair) {
@@ -259,10 +257,8 @@ public final class Importer {
             }
         }
         for (Write gone : unwanted.values()) {
-            changed.add(
-                    gone.instance().status() == Status.DRAINING
-                            ? gone.deletion()
-                            : gone.draining("removed from " + options.name()));
+            boolean drained = gone.instance().status() == Status.DRAINING;
+            changed.add(drained ? gone.deletion() : gone.draining("removed from " + options.name()));
         }
         return write(new ImportWriter(loop, store, options.name(), List.of(elected)), added, changed);
     }
@@ -296,10 +292,8 @@ public final class Importer {
 
         void apply(List<Change> changes, Consumer<String> affected) {
             for (Change change : changes) {
-                String[] name = change.pair()
-                        .key()
-                        .substring(InstanceRecord.INSTANCES.length())
-                        .split("/", 2);
+                String key = change.pair().key();
+                String[] name = key.substring(InstanceRecord.INSTANCES.length()).split("/", 2);
                 Write own = ImportWriter.own(options.name(), change.pair());
                 Map<String, Write> known = services.get(name[0]);
                 if (own != null) {

@@ -7,7 +7,6 @@ import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.port.KeyValue.TxnResult;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;
@@ -103,9 +102,8 @@ final class CriticalTimer {
 
     private void schedule() {
         loop.cancel(timer);
-        Duration running = limit;
-        if (running != null) {
-            long dueMs = Math.max(sinceMs + running.toMillis(), seenSinceMs + Math.min(minMs, running.toMillis()));
+        if (limit != null) {
+            long dueMs = Math.max(sinceMs + limit.toMillis(), seenSinceMs + Math.min(minMs, limit.toMillis()));
             timer = loop.after(dueMs - loop.currentTimeMillis(), () -> {
                 if (!closed && limit != null) {
                     onExpired.run();
@@ -140,17 +138,16 @@ final class CriticalTimer {
                 adopt(found);
                 return Future.succeededFuture();
             }
-            return store.grant(Math.max(MIN_LEASE_SECONDS, 2 * running.toSeconds()))
-                    .compose(grant -> {
-                        Put start = new Put(key, Long.toString(sinceMs), grant.leaseId());
-                        return store.txn(List.of(new Compare(key, 0)), List.of(start), List.of())
-                                .compose(result -> result.succeeded()
-                                        ? Future.succeededFuture()
-                                        : store.revoke(grant.leaseId())
-                                                .compose(ignored ->
-                                                        Future.failedFuture("the key was written meanwhile")));
-                    });
+            long ttlSeconds = Math.max(MIN_LEASE_SECONDS, 2 * running.toSeconds());
+            return store.grant(ttlSeconds).compose(grant -> putStart(grant.leaseId()));
         });
+    }
+
+    private Future<Void> putStart(long lease) {
+        return store.txn(List.of(new Compare(key, 0)), List.of(new Put(key, Long.toString(sinceMs), lease)), List.of())
+                .compose(result -> result.succeeded()
+                        ? Future.succeededFuture()
+                        : store.revoke(lease).compose(ignored -> Future.failedFuture("the key was written meanwhile")));
     }
 
     /** Continues the time of an earlier run. */
@@ -176,7 +173,7 @@ final class CriticalTimer {
     }
 
     private Future<@Nullable Pair> read() {
-        Future<TxnResult> result = store.txn(List.of(), List.of(new Get(key)), List.of());
-        return result.map(read -> read.found().isEmpty() ? null : read.found().get(0));
+        return store.txn(List.of(), List.of(new Get(key)), List.of())
+                .map(read -> read.found().isEmpty() ? null : read.found().get(0));
     }
 }

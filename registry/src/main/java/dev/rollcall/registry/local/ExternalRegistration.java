@@ -2,7 +2,6 @@ package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import io.vertx.core.Future;
@@ -19,24 +18,10 @@ public final class ExternalRegistration {
 
     /** @param local provides the probes and the user of this agent */
     public ExternalRegistration(LocalServices local, ExternalService service, Runnable criticalTooLong) {
-        Registration.Shared agent = local.shared();
         this.node = service.node();
-        this.registration = new Registration(
-                new Registration.Shared(
-                        agent.loop(),
-                        agent.store(),
-                        InstanceOrigin.EXTERNAL,
-                        agent.leases(),
-                        () -> conditions,
-                        agent.watchStarts(),
-                        agent.retries(),
-                        agent.probes(),
-                        new AgentIdentity(node, 0),
-                        addresses,
-                        agent.user(),
-                        new Owner(criticalTooLong, agent.owner().drainDelayMs())),
-                service.definition(),
-                Registration.Source.REQUEST);
+        Owner owner = new Owner(criticalTooLong, local.shared().owner().drainDelayMs());
+        var shared = local.shared().external(new AgentIdentity(node, 0), addresses, () -> conditions, owner);
+        this.registration = new Registration(shared, service.definition(), Registration.Source.REQUEST);
     }
 
     private record Owner(Runnable deregister, long drainDelayMs) implements Registration.Owner {

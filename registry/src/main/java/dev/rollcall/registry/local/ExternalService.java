@@ -72,13 +72,11 @@ public record ExternalService(
         if (definition.address() == null) {
             throw new InvalidServiceException("an external service needs an address");
         }
-        definition = definition
-                .withChecks(definition.checks().stream()
-                        .map(check -> check.action().equals(DefinitionJson.STORED_FIXED_STATUS)
-                                ? check.toBuilder().action(FIXED_STATUS).build()
-                                : check)
-                        .toList())
-                .at(definition.address());
+        List<CheckDefinition> checks = new ArrayList<>(definition.checks());
+        checks.replaceAll(check -> check.action().equals(DefinitionJson.STORED_FIXED_STATUS)
+                ? check.toBuilder().action(FIXED_STATUS).build()
+                : check);
+        definition = definition.withChecks(checks).at(definition.address());
         node = new AgentIdentity(node, 0).id();
         nodeAddress = nodeAddress.isEmpty() ? "" : HostPort.requireHost("node address", nodeAddress);
         user = InstanceUsers.truncated(user);

@@ -3,7 +3,6 @@ package dev.rollcall.registry.local;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
-import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
@@ -36,8 +35,7 @@ public final class Handover {
     private static final long TAKEOVER_POLL_MS = 500;
 
     private final EventLoopExecutor loop;
-    private final KeyValue store;
-    private final SharedLease.Pool leases;
+    private final Registration.Shared shared;
     private final Registrations registrations;
     private BooleanSupplier agentRecordWritten = () -> true;
     private @Nullable Lease inherited;
@@ -59,8 +57,7 @@ public final class Handover {
 
     Handover(Registration.Shared shared, Registrations registrations) {
         this.loop = shared.loop();
-        this.store = shared.store();
-        this.leases = shared.leases();
+        this.shared = shared;
         this.registrations = registrations;
     }
 
@@ -75,7 +72,7 @@ public final class Handover {
             }
             long untilMs = loop.currentTimeMillis() + time.toMillis();
             long untilNanos = loop.nanoTime() + time.toNanos();
-            return loop.timed(store.grant(time.plusMillis(999).toSeconds()))
+            return loop.timed(shared.store().grant(time.plusMillis(999).toSeconds()))
                     .recover(cause -> Future.failedFuture(new RequestFailedException(
                             RequestFailedException.Kind.UNAVAILABLE,
                             "no handover is possible, because the store grants no lease (" + cause.getMessage()
@@ -102,7 +99,7 @@ public final class Handover {
             throw new RequestFailedException(RequestFailedException.Kind.CONFLICT, "the agent is stopping already");
         }
         if (announced != null) {
-            var unused = store.revoke(announced.id());
+            var unused = shared.store().revoke(announced.id());
         }
         announced = next;
     }
@@ -110,7 +107,7 @@ public final class Handover {
     /** Returns whether the stop that begins is a handover. The first call decides. */
     boolean beginStop() {
         if (!stopping && announced != null && loop.nanoTime() - endNanos < 0) {
-            leases.handOver(announced.id());
+            shared.leases().handOver(announced.id());
         }
         stopping = true;
         return inProgress().isPresent();
@@ -118,7 +115,7 @@ public final class Handover {
 
     /** Returns what the next run has to know; empty unless the agent stops with a handover. */
     Optional<Lease> inProgress() {
-        return leases.handoverLease() == 0 ? Optional.empty() : Optional.ofNullable(announced);
+        return shared.leases().handoverLease() == 0 ? Optional.empty() : Optional.ofNullable(announced);
     }
 
     /** Moves the keys of all instances to the lease of the handover. */
@@ -150,10 +147,9 @@ public final class Handover {
             return;
         }
         loop.after(TAKEOVER_POLL_MS, () -> {
-            if (agentRecordWritten.getAsBoolean()
-                    && registrations.all().stream()
-                            .noneMatch(one -> one.reconciler().state() == RegistrationState.WAITING)) {
-                loop.timed(store.revoke(earlier.id())).onFailure(cause -> complete());
+            Stream<InstanceReconciler> all = registrations.all().stream().map(Registration::reconciler);
+            if (agentRecordWritten.getAsBoolean() && all.noneMatch(one -> one.state() == RegistrationState.WAITING)) {
+                loop.timed(shared.store().revoke(earlier.id())).onFailure(cause -> complete());
             } else {
                 complete();
             }

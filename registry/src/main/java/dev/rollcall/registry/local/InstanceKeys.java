@@ -74,6 +74,13 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
             return pair != null && pair.lease() == lease;
         }
 
+        /** Applies a successful write of this agent; a null value is a deletion. */
+        void applyWrite(long revision, @Nullable String value, long lease) {
+            if (revision > asOfRevision) {
+                set(revision, value == null ? null : new Pair(key, value, revision, revision, lease));
+            }
+        }
+
         private void set(long revision, @Nullable Pair newPair) {
             asOfRevision = revision;
             pair = newPair;
@@ -257,13 +264,6 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
         setAll(result.revision(), result.found());
     }
 
-    /** Applies a successful write of this agent; a null value is a deletion. */
-    void applyWrite(TrackedKey trackedKey, long revision, @Nullable String value, long lease) {
-        if (revision > trackedKey.asOfRevision) {
-            trackedKey.set(revision, value == null ? null : new Pair(trackedKey.key, value, revision, revision, lease));
-        }
-    }
-
     /** Applied even if the revision is lower than before: then the store has been restored. */
     private void listed(long revision, List<Change> found) {
         setAll(revision, found.stream().map(Change::pair).toList());
@@ -275,8 +275,7 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
     }
 
     private void setAll(long revision, List<Pair> found) {
-        Map<String, Pair> byKey =
-                found.stream().collect(Collectors.toMap(Pair::key, pair -> pair, (first, same) -> first));
+        Map<String, Pair> byKey = found.stream().collect(Collectors.toMap(Pair::key, pair -> pair, (one, same) -> one));
         trackedKeys().forEach(tracked -> tracked.set(revision, byKey.get(tracked.key)));
     }
 }

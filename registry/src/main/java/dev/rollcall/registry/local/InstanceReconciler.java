@@ -263,7 +263,7 @@ final class InstanceReconciler implements SharedLease.Holder {
             if (!result.succeeded()) {
                 return Future.failedFuture("the keys have changed");
             }
-            wrong.forEach(key -> keys.applyWrite(key, result.revision(), null, 0));
+            wrong.forEach(key -> key.applyWrite(result.revision(), null, 0));
             loggedStatus = null;
             LOG.warn(
                     "{}: deleted from the store, which has no space for its change; it returns when there is space",
@@ -305,9 +305,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         refusal = reason;
         endWaiters(waiter -> waiter.fail(refused));
         SharedLease lease = lease();
-        if (RenewedLease.lacksPermission(cause)
-                && lease != null
-                && keys.instance().isAttachedTo(lease.id())) {
+        if (lease != null && keys.instance().isAttachedTo(lease.id()) && RenewedLease.lacksPermission(cause)) {
             // This agent can neither change nor delete the record, so it has to expire.
             lease.denied(lease.id());
         }
@@ -410,7 +408,7 @@ final class InstanceReconciler implements SharedLease.Holder {
                 .recover(cause -> writeFailed(null, 0, cause).mapEmpty())
                 .map(result -> {
                     if (result.succeeded()) {
-                        keys.applyWrite(keys.instance(), result.revision(), accepted, record.lease());
+                        keys.instance().applyWrite(result.revision(), accepted, record.lease());
                     }
                     stepPending = true;
                     return null;
@@ -485,8 +483,8 @@ final class InstanceReconciler implements SharedLease.Holder {
             }
             long revision = result.result().revision();
             if (result.result().succeeded()) {
-                keys.applyWrite(keys.instance(), revision, record, leaseId);
-                keys.applyWrite(keys.endpoint(), revision, endpoint, leaseId);
+                keys.instance().applyWrite(revision, record, leaseId);
+                keys.endpoint().applyWrite(revision, endpoint, leaseId);
                 epochAdjusted = true;
                 markRegistered(instance);
             } else {
@@ -553,20 +551,18 @@ final class InstanceReconciler implements SharedLease.Holder {
         if (!other.equals(conflictingAgent)) {
             conflictingAgent = other;
             shared.owner().conflictChanged();
-            LOG.error(
-                    "{} is already registered by agent {} (epoch {}), this is agent {} (epoch {}):"
-                            + " change {}--service-id of one of them, or stop one",
-                    this,
-                    other.id(),
-                    other.epoch(),
-                    agent.id(),
-                    agent.epoch(),
-                    other.id().equals(agent.id()) ? "--name and " : "");
+            String flags = other.id().equals(agent.id()) ? "--name and --service-id" : "--service-id";
+            String advice = "change " + flags + " of one of them, or stop one";
+            LOG.error("{} is already registered by {}, this is {}: {}", this, describe(other), describe(agent), advice);
         }
         // No audit covers an instance without a lease.
         loop.cancel(retryTimer);
         retryTimer = loop.after(CONFLICT_READ_MS, keys::refresh);
         return leaveLeases(0);
+    }
+
+    private static String describe(AgentIdentity agent) {
+        return "agent " + agent.id() + " (epoch " + agent.epoch() + ")";
     }
 
     /**

@@ -25,7 +25,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apiguardian.api.API;
@@ -74,11 +73,8 @@ public final class InstanceRequests {
     /** Like {@link #override}, and then waits for the drain delay of the owner. */
     public Future<Instance> overrideAndWait(String service, String id, OverrideChange change, StoreWriter writer) {
         return apply(service, id, change, writer)
-                .compose(applied -> loop.call(() -> {
-                    Promise<Instance> passed = Promise.promise();
-                    loop.after(Math.max(1, applied.drainDelayMs()), () -> passed.complete(applied.instance()));
-                    return passed.future();
-                }));
+                .compose(applied -> loop.call(() -> Future.future(
+                        passed -> loop.after(applied.drainDelayMs(), () -> passed.complete(applied.instance())))));
     }
 
     /** Returns a new record with the request of the one that it replaces, so that the owner still receives that. */
@@ -95,10 +91,7 @@ public final class InstanceRequests {
     private Future<Applied> apply(String service, String id, OverrideChange change, StoreWriter writer) {
         return local.find(service, id).compose(own -> {
             if (isOwned(own)) {
-                return local.override(service, id, change)
-                        .compose(saved -> awaitOwn(service, id))
-                        .map(instance ->
-                                new Applied(instance, local.shared().owner().drainDelayMs()));
+                return local.override(service, id, change).compose(saved -> awaitOwn(service, id));
             }
             return send(service, id, change, "", writer).compose(reply -> {
                 Pair record = reply.record();
@@ -112,14 +105,11 @@ public final class InstanceRequests {
     /** An agent of 0.2.0 compares the end of a change with its own clock. */
     private void requireInEffect(OverrideChange change, Instance changed) {
         InstanceOverride expected = change.set().at(Instant.ofEpochMilli(loop.currentTimeMillis()));
-        Set<InstanceOverride.Part> inEffect =
-                changed.details().override().parts().keySet();
-        if (expected.nextEnd().isPresent()
-                && !inEffect.containsAll(expected.parts().keySet())) {
-            throw new RequestFailedException(
-                    Kind.CONFLICT,
-                    "the change has ended at once by the clock of the agent "
-                            + changed.agent().id() + ": correct that clock, or upgrade the agent");
+        var inEffect = changed.details().override().parts().keySet();
+        if (!inEffect.containsAll(expected.parts().keySet())
+                && expected.nextEnd().isPresent()) {
+            throw conflict("the change has ended at once by the clock of the agent "
+                    + changed.agent().id() + ": correct that clock, or upgrade the agent");
         }
     }
 
@@ -127,14 +117,14 @@ public final class InstanceRequests {
         return own.isPresent() && own.get().state() != RegistrationState.CONFLICT;
     }
 
-    private Future<Instance> awaitOwn(String service, String id) {
+    private Future<Applied> awaitOwn(String service, String id) {
         String late = "the agent has saved the change, and writes it when the store is available";
         return local.awaitWritten(service, id, CALL_TIMEOUT_MS)
-                .recover(cause -> Future.failedFuture(
-                        cause instanceof TimeoutException ? new RequestFailedException(Kind.UNAVAILABLE, late) : cause))
+                .recover(cause -> Future.failedFuture(cause instanceof TimeoutException ? unavailable(late) : cause))
                 .compose(revision -> shown(service, revision))
                 .compose(shown -> local.find(service, id))
-                .map(own -> own.orElseThrow(() -> unknown(service + "/" + id)).instance());
+                .map(own -> own.orElseThrow(() -> unknown(service + "/" + id)).instance())
+                .map(instance -> new Applied(instance, local.shared().owner().drainDelayMs()));
     }
 
     private Future<Void> shown(String service, long revision) {
@@ -161,9 +151,16 @@ public final class InstanceRequests {
             InstanceRequest request = Objects.requireNonNull(InstanceRequest.in(accepted.value()));
             return new JsonArray(receiver.open(String.valueOf(request.reply())));
         } catch (GeneralSecurityException | DecodeException forged) {
-            throw new RequestFailedException(
-                    Kind.UNAVAILABLE, "the reply of the instance's agent is not valid: try again");
+            throw unavailable("the reply of the instance's agent is not valid: try again");
         }
+    }
+
+    private static RequestFailedException unavailable(String message) {
+        return new RequestFailedException(Kind.UNAVAILABLE, message);
+    }
+
+    private static RequestFailedException conflict(String message) {
+        return new RequestFailedException(Kind.CONFLICT, message);
     }
 
     private static RequestFailedException unknown(String name) {
@@ -174,8 +171,7 @@ public final class InstanceRequests {
     private Future<Reply> send(String service, String id, OverrideChange change, String publicKey, StoreWriter writer) {
         return loop.call(() -> {
             if (open >= MAX_OPEN) {
-                throw new RequestFailedException(
-                        Kind.UNAVAILABLE, MAX_OPEN + " requests wait for other agents: try again");
+                throw unavailable(MAX_OPEN + " requests wait for other agents: try again");
             }
             open++;
             String requestId = local.shared().agent().id() + "-"
@@ -218,19 +214,15 @@ public final class InstanceRequests {
         void offer() {
             new CompareAndRetry(MAX_OPEN, this::busy)
                     .run(() -> read().compose(this::offer))
-                    .onFailure(cause -> {
-                        if (cause instanceof KeyValueException refused && refused.isFull()) {
-                            unavailable("the store has no space for a request to the agent of " + name + " ("
-                                    + cause.getMessage() + "): send it to that agent, or free space");
-                        } else {
-                            result.tryFail(cause);
-                        }
-                    });
+                    .onFailure(cause -> result.tryFail(
+                            cause instanceof KeyValueException refused && refused.isFull()
+                                    ? unavailable("the store has no space for a request to the agent of " + name + " ("
+                                            + cause.getMessage() + "): send it to that agent, or free space")
+                                    : cause));
         }
 
         private RequestFailedException busy() {
-            return new RequestFailedException(
-                    Kind.UNAVAILABLE, name + " is busy with other requests" + unchanged() + ": try again");
+            return unavailable(name + " is busy with other requests" + unchanged() + ": try again");
         }
 
         private Future<Pair> read() {
@@ -245,11 +237,10 @@ public final class InstanceRequests {
             String agent = instance.agent().id();
             if (instance.details().imported()) {
                 if (request.publicKey().isEmpty()) {
-                    conflict(name + " is imported from " + agent
+                    throw conflict(name + " is imported from " + agent
                             + ": change it there, or move its traffic with 'rollcall split'");
-                } else {
-                    result.tryComplete(new Reply(record, 0));
                 }
+                result.tryComplete(new Reply(record, 0));
                 return Future.succeededFuture();
             }
             InstanceRequest other = InstanceRequest.in(record.value());
@@ -281,12 +272,12 @@ public final class InstanceRequests {
             read().compose(stored -> stored.value().equals(request.addTo(record))
                             ? replace(revision, InstanceRequest.removeFrom(record))
                             : Future.failedFuture("the record has changed"))
-                    .onComplete(withdrawn -> unavailable(
+                    .onComplete(withdrawn -> result.tryFail(unavailable(
                             withdrawn.succeeded() && withdrawn.result().succeeded()
                                     ? "the agent " + agent + " of " + name + " does not respond" + unchanged()
                                             + ": see 'rollcall agents'"
                                     : "the agent " + agent + " has not confirmed the request for " + name
-                                            + " in time, but may still apply it"));
+                                            + " in time, but may still apply it")));
         }
 
         private void changed(Change change, String agent) {
@@ -311,21 +302,13 @@ public final class InstanceRequests {
                 stopWaiting();
                 offer();
             } else {
-                conflict("the agent " + agent + " has overwritten the request for " + name + unchanged()
-                        + ": upgrade that agent");
+                result.tryFail(conflict("the agent " + agent + " has overwritten the request for " + name + unchanged()
+                        + ": upgrade that agent"));
             }
         }
 
         private String unchanged() {
             return request.publicKey().isEmpty() ? ", and nothing was changed" : "";
-        }
-
-        private void unavailable(String message) {
-            result.tryFail(new RequestFailedException(Kind.UNAVAILABLE, message));
-        }
-
-        private void conflict(String message) {
-            result.tryFail(new RequestFailedException(Kind.CONFLICT, message));
         }
 
         void stopWaiting() {

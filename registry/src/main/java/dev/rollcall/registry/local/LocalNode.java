@@ -35,7 +35,7 @@ public final class LocalNode {
     private final Registrations registrations;
     private final Supplier<Future<Void>> save;
     private final HealthChecks checks;
-    private final Map<String, CheckDefinition> registered = new LinkedHashMap<>();
+    private Map<String, CheckDefinition> registered = Map.of();
     private NodeSettings settings = NodeSettings.NONE;
     private SavedNode earlier = SavedNode.NONE;
     private boolean started;
@@ -130,8 +130,7 @@ public final class LocalNode {
     private Future<Void> saveOrWarn() {
         saveDue = false;
         return save.get()
-                .onFailure(
-                        cause -> LOG.debug("the status of a check of this node is not saved: {}", cause.getMessage()))
+                .onFailure(e -> LOG.debug("the status of a check of this node is not saved: {}", e.getMessage()))
                 .otherwiseEmpty();
     }
 
@@ -148,8 +147,7 @@ public final class LocalNode {
         List<CheckDefinition> valid = new NodeSettings("", Map.of(), all).checks();
         boolean reloaded = !settings.equals(changed);
         settings = changed;
-        registered.clear();
-        registered.putAll(added);
+        registered = added;
         if (started && !stopped) {
             checks.define(
                     "this node", valid, reloaded ? Set.of(Status.STARTING, Status.CRITICAL) : Set.of(Status.STARTING));

@@ -17,7 +17,6 @@ import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,7 +44,6 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("InlineMeSuggester")
 public final class LocalServices {
     private static final Logger LOG = LoggerFactory.getLogger(LocalServices.class);
-    private static final long DRAIN_WRITE_TIMEOUT_MS = 5_000;
     private static final long TABLE_TIMEOUT_MS = 5_000;
     private static final int MAX_REASON = InstanceOverride.MAX_REASON;
 
@@ -246,9 +244,7 @@ public final class LocalServices {
      */
     public Future<Reconfiguration> reconfigure(List<ServiceDefinition> configured) {
         return loop.call(() -> {
-            Reconfiguration done = registrations.reconfigure(configured, removed -> {
-                var unused = deregister(removed, Drain.UNCONFIGURED);
-            });
+            Reconfiguration done = registrations.reconfigure(configured, gone -> deregister(gone, Drain.UNCONFIGURED));
             return saveOrWarn(!done.changed().isEmpty()).map(done);
         });
     }
@@ -335,10 +331,8 @@ public final class LocalServices {
         @Override
         public Future<Void> save(Registration registration) {
             file.ifPresent(open -> open.changed(registration, false));
-            Promise<Void> saved = Promise.promise();
             // Deferred, so that a registration and the status of its checks share one save.
-            loop.run(() -> saveOrWarn(false).onComplete(saved));
-            return saved.future();
+            return Future.future(saved -> loop.run(() -> saveOrWarn(false).onComplete(saved)));
         }
 
         @Override
@@ -583,7 +577,7 @@ public final class LocalServices {
         List<Future<DrainResult>> writes = selected.stream()
                 .map(registration -> registration.drain(reason, user))
                 .toList();
-        return loop.withTimeout(DRAIN_WRITE_TIMEOUT_MS, Future.all(writes)).map(all -> all.<DrainResult>list());
+        return loop.timed(Future.all(writes)).map(all -> all.<DrainResult>list());
     }
 
     private Future<Void> drainAndWait(List<Registration> selected, Drain reason) {
@@ -602,11 +596,8 @@ public final class LocalServices {
                 .mapToLong(one -> TimeUnit.NANOSECONDS.toMillis(nowNanos - one.atNanos()))
                 .min()
                 .orElse(drainDelayMs);
-        if (elapsedMs >= drainDelayMs) {
-            return Future.succeededFuture();
-        }
-        Promise<Void> passed = Promise.promise();
-        loop.after(drainDelayMs - elapsedMs, passed::complete);
-        return passed.future();
+        return elapsedMs >= drainDelayMs
+                ? Future.succeededFuture()
+                : Future.future(passed -> loop.after(drainDelayMs - elapsedMs, passed::complete));
     }
 }

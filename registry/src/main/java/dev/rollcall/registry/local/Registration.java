@@ -48,7 +48,7 @@ final class Registration {
     private final InstanceReconciler reconciler;
     /** The definition as configured or registered. */
     private ServiceDefinition declared;
-    /** The definition with the last known address of this host. It has a placeholder until {@link #start}. */
+    /** The definition with the last known address of this host. It has a placeholder until the checks start. */
     private ServiceDefinition definition;
 
     /** Replaces a default id that an instance at another address or port has; null for none. */
@@ -122,6 +122,12 @@ final class Registration {
             HostAddresses addresses,
             AgentUser user,
             Owner owner) {
+        Shared external(AgentIdentity node, HostAddresses ofNode, Supplier<List<Compare>> fence, Owner checker) {
+            InstanceOrigin external = InstanceOrigin.EXTERNAL;
+            return new Shared(
+                    loop, store, external, leases, fence, watchStarts, retries, probes, node, ofNode, user, checker);
+        }
+
         boolean isExternal() {
             return origin == InstanceOrigin.EXTERNAL;
         }
@@ -296,16 +302,12 @@ final class Registration {
             checks.define(name(), updated.checks(), keepTraffic);
         }
         if (!isStarted()) {
-            start();
+            boolean isNew = state == State.NEW;
+            state = State.RUNNING;
+            checks.start();
+            reconciler.start(isNew);
         }
         statusChanged();
-    }
-
-    private void start() {
-        boolean isNew = state == State.NEW;
-        enter(State.RUNNING, State.NEW, State.RESUMED);
-        checks.start();
-        reconciler.start(isNew);
     }
 
     /** A reload never interrupts traffic. A request does if it names another endpoint, which the earlier checks have not examined. */

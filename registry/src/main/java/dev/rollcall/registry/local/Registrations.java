@@ -136,10 +136,8 @@ final class Registrations {
                 LOG.info("{}: the configuration replaces the registration at runtime", name);
                 continue;
             }
-            List<CheckDefinition> allowed = definition.checks().stream()
-                    .filter(check -> runtimeCommands || check.type() != CheckAction.Type.COMMAND)
-                    .toList();
-            if (allowed.size() < definition.checks().size()) {
+            List<CheckDefinition> allowed = new ArrayList<>(definition.checks());
+            if (!runtimeCommands && allowed.removeIf(check -> check.type() == CheckAction.Type.COMMAND)) {
                 LOG.warn("{}: its command checks are dropped, because --enable-script-checks is not set", name);
             }
             add(definition.withChecks(allowed), Source.REQUEST);
@@ -191,7 +189,11 @@ final class Registrations {
     SavedServices saved(SavedNode host, Handover handover) {
         Map<String, String> maintenance = new HashMap<>(savedMaintenance);
         Map<String, SavedInstance> instances = new HashMap<>();
+        List<ServiceDefinition> registered = new ArrayList<>();
         for (Registration registration : all) {
+            if (!registration.isConfigured()) {
+                registered.add(registration.declared());
+            }
             SavedInstance instance = registration.saved();
             if (instance != null) {
                 instances.put(registration.stableName(), instance);
@@ -199,10 +201,6 @@ final class Registrations {
                         instance.name(), (name, earlier) -> instance.override().maintenance());
             }
         }
-        List<ServiceDefinition> registered = all.stream()
-                .filter(registration -> !registration.isConfigured())
-                .map(Registration::declared)
-                .toList();
         return new SavedServices(registered, maintenance, agentMaintenance, instances, host, handover.inProgress());
     }
 
@@ -226,13 +224,9 @@ final class Registrations {
 
     /** Returns the registrations of one service, or all if it is null. */
     List<Registration> of(@Nullable String service) {
-        if (service == null) {
-            return all();
-        }
-        List<Registration> selected = all.stream()
-                .filter(registration -> registration.service().equals(service))
-                .toList();
-        if (selected.isEmpty()) {
+        List<Registration> selected = new ArrayList<>(all);
+        selected.removeIf(one -> service != null && !one.service().equals(service));
+        if (service != null && selected.isEmpty()) {
             throw UnknownServiceException.service(service);
         }
         return selected;
@@ -301,7 +295,6 @@ final class Registrations {
      * @param deregister has to {@link #remove} the registration
      */
     Reconfiguration reconfigure(List<ServiceDefinition> definitions, Consumer<Registration> deregister) {
-
         // The next start does not know the addresses yet.
         requireDistinct(definitions, new HostAddresses());
         HostAddresses addresses = shared.addresses();

@@ -6,10 +6,7 @@ import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.Status;
-import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
-import java.io.IOException;
-import java.io.Writer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -41,17 +38,6 @@ record SavedInstance(
 
     SavedInstance withChecks(Map<String, ReportedStatus> other) {
         return new SavedInstance(name, drained, other, users, override, teamMaintenance);
-    }
-
-    static void encode(Map<String, SavedInstance> instances, Writer out) throws IOException {
-        out.write('{');
-        String separator = "\n  ";
-        for (Map.Entry<String, SavedInstance> entry : new TreeMap<>(instances).entrySet()) {
-            out.write(separator + Json.encode(entry.getKey()) + " : "
-                    + entry.getValue().encode());
-            separator = ",\n  ";
-        }
-        out.write("\n}");
     }
 
     JsonObject encode() {

@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -134,19 +135,18 @@ record SavedServices(
         if (!node.equals(SavedNode.NONE)) {
             out.write(",\n\"node\" : " + node.encode());
         }
-        out.write(",\n\"instances\" : ");
-        SavedInstance.encode(instances, out);
-        out.write("\n}\n");
-    }
-
-    /** Returns the changes that follow the content with an id. */
-    @FunctionalInterface
-    interface Changes {
-        List<Change> after(long id) throws IOException;
+        out.write(",\n\"instances\" : {");
+        separator = "\n  ";
+        for (Map.Entry<String, SavedInstance> entry : new TreeMap<>(instances).entrySet()) {
+            out.write(separator + Json.encode(entry.getKey()) + " : "
+                    + entry.getValue().encode());
+            separator = ",\n  ";
+        }
+        out.write("\n}\n}\n");
     }
 
     /** @throws InvalidServiceException if the text is damaged or has another version */
-    static SavedServices decode(String text, Changes changes) throws IOException {
+    static SavedServices decode(String text, Journal journal) throws IOException {
         try {
             JsonReader json = new JsonReader(new JsonObject(text));
             int version = json.require("version").number("version");
@@ -160,14 +160,12 @@ record SavedServices(
             Optional<Handover.Lease> handover = json.has("handover")
                     ? Optional.of(Handover.Lease.decode(json.child("handover")))
                     : Optional.empty();
-            return new SavedServices(
-                            json.require("services").objects("services", DefinitionJson::decode),
-                            json.textMap("maintenance"),
-                            json.textOrNull("agentMaintenance"),
-                            instances,
-                            json.has("node") ? SavedNode.decode(json.child("node")) : SavedNode.NONE,
-                            handover)
-                    .with(changes.after(json.longNumber("id")));
+            List<ServiceDefinition> services = json.require("services").objects("services", DefinitionJson::decode);
+            Map<String, String> maintenance = json.textMap("maintenance");
+            String agentMaintenance = json.textOrNull("agentMaintenance");
+            SavedNode node = json.has("node") ? SavedNode.decode(json.child("node")) : SavedNode.NONE;
+            return new SavedServices(services, maintenance, agentMaintenance, instances, node, handover)
+                    .with(journal.read(json.longNumber("id")));
         } catch (DecodeException | IllegalArgumentException malformed) {
             throw new InvalidServiceException("it is not valid: " + malformed.getMessage());
         }

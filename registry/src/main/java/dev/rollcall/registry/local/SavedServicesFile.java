@@ -101,7 +101,7 @@ final class SavedServicesFile {
             return SavedServices.NONE;
         }
         try {
-            SavedServices saved = SavedServices.decode(Files.readString(path), journal::read);
+            SavedServices saved = SavedServices.decode(Files.readString(path), journal);
             journalBytes = journal.size();
             return saved;
         } catch (IOException | InvalidServiceException damaged) {
@@ -111,12 +111,8 @@ final class SavedServicesFile {
             } catch (IOException e) {
                 aside = path;
             }
-            LOG.error(
-                    "cannot read {}: {}. The services that registered themselves have to do it again; the file is kept"
-                            + " as {}",
-                    path,
-                    damaged.getMessage(),
-                    aside);
+            String advice = "The services that registered themselves have to do it again; the file is kept as " + aside;
+            LOG.error("cannot read {}: {}. {}", path, damaged.getMessage(), advice);
             return SavedServices.NONE;
         }
     }

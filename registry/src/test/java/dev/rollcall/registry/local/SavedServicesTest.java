@@ -188,7 +188,7 @@ class SavedServicesTest {
         for (SavedServices content : List.of(saved, SavedServices.NONE)) {
             StringWriter text = new StringWriter();
             content.encode(text, 1);
-            assertEquals(content, SavedServices.decode(text.toString(), id -> List.of()));
+            assertEquals(content, SavedServices.decode(text.toString(), new Journal(directory.resolve("absent"))));
         }
     }
 

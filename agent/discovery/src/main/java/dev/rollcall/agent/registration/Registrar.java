@@ -101,18 +101,16 @@ public final class Registrar {
      */
     public Future<Optional<Instance>> register(
             Permit permit, ServiceDefinition given, IdScope scope, boolean keepChecks) {
+        Function<List<LocalService>, Future<Optional<Instance>>> register = same -> {
+            var definition = withDefaults(withId(keepChecks ? merged(given, same) : given, scope, same), zone);
+            List<LocalService> replaced = replacedBy(definition, same);
+            List<String> affected = replaced.stream().map(LocalViews::name).toList();
+            return permit.requireAffected(affected)
+                    .compose(owner -> write(permit, definition, keepChecks, replaced))
+                    .compose(written -> deregisterOthers(permit, definition).map(written));
+        };
         return permit.register(
-                given.name(),
-                () -> finder.withId(given.registeredId()).compose(same -> {
-                    ServiceDefinition definition =
-                            withDefaults(withId(keepChecks ? merged(given, same) : given, scope, same), zone);
-                    List<LocalService> replaced = replacedBy(definition, same);
-                    return permit.requireAffected(
-                                    replaced.stream().map(LocalViews::name).toList())
-                            .compose(owner -> write(permit, definition, keepChecks, replaced))
-                            .compose(written ->
-                                    deregisterOthers(permit, definition).map(written));
-                }));
+                given.name(), () -> finder.withId(given.registeredId()).compose(register));
     }
 
     /** Keeps what a client cannot write back if it knows only weights by status: a finer weight, the TTL, named ports, and the default check. */
@@ -121,9 +119,9 @@ public final class Registrar {
         for (LocalService local : sameId) {
             Instance earlier = local.instance();
             if (LocalViews.sharesIds(local) && earlier.service().equals(given.name())) {
-                merged.ttl(Duration.ofSeconds(earlier.ttlSeconds()))
-                        .portCheck(
-                                given.port() != 0 && !earlier.details().checks().isEmpty());
+                merged.ttl(Duration.ofSeconds(earlier.ttlSeconds()));
+                merged.portCheck(
+                        given.port() != 0 && !earlier.details().checks().isEmpty());
                 if (given.port() == earlier.port() && given.attributes().ports().isEmpty()) {
                     merged.attributes(sent -> sent.withPorts(earlier.ports()));
                 }
@@ -197,10 +195,8 @@ public final class Registrar {
     /** In the scope of an agent, only agents with one name conflict. The caller cannot correct that, so its instance waits. */
     private static Instance requireOwned(LocalService written, ServiceDefinition definition) {
         if (written.state() == RegistrationState.CONFLICT && scopeOf(definition) == IdScope.SERVICE) {
-            throw new RejectedException(
-                    409,
-                    "another agent or an external service has the id " + definition.registeredId()
-                            + " in this service: deregister that instance, or use another id");
+            String taken = "another agent or an external service has the id " + definition.registeredId();
+            throw new RejectedException(409, taken + " in this service: deregister that instance, or use another id");
         }
         return written.instance();
     }
@@ -212,8 +208,8 @@ public final class Registrar {
                 .compose(same -> Future.join(same.stream()
                         .filter(other -> !other.configured())
                         .map(LocalService::instance)
-                        .filter(other -> !(other.service().equals(kept.name())
-                                && other.id().equals(kept.id())))
+                        .filter(other -> !kept.name().equals(other.service())
+                                || !other.id().equals(kept.id()))
                         .map(other -> remove(permit, other.service(), other.id()))
                         .toList()));
     }
