@@ -15,10 +15,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Creates the client of Kubernetes, and explains its errors. */
 final class KubeClients {
+    private static final Logger LOG = LoggerFactory.getLogger(KubeClients.class);
     private static final int MAX_MIB = 16;
+
+    /** Above the minute between two bookmarks, because a watch uses plain HTTP if a proxy refuses WebSockets. */
+    private static final int IDLE_SECONDS = 90;
 
     private KubeClients() {}
 
@@ -39,7 +45,12 @@ final class KubeClients {
                 // The callers repeat what fails, with current data.
                 config.setRequestRetryBackoffLimit(0);
                 config.setWatchReconnectLimit(1);
-                return new KubernetesClientBuilder().withConfig(config).build();
+                var transport = new KubeTransport(
+                        KubeTransport.createVertx(), IDLE_SECONDS, cause -> LOG.error("Unhandled exception", cause));
+                return new KubernetesClientBuilder()
+                        .withConfig(config)
+                        .withHttpClientFactory(transport)
+                        .build();
             }
         } catch (IOException | RuntimeException invalid) {
             // The message of a parser quotes the file, which has secrets.
