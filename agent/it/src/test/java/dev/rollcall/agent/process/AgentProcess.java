@@ -21,6 +21,7 @@ public final class AgentProcess implements AutoCloseable {
             "-XX:TieredStopAtLevel=1");
 
     private final String name;
+    private final Path directory;
     private final Path log;
     private final List<String> arguments;
     private final List<String> jvm = new ArrayList<>(List.of("-Xmx160m"));
@@ -34,11 +35,12 @@ public final class AgentProcess implements AutoCloseable {
     /**
      * Creates an agent that is not running.
      *
-     * @param directory directory of its log
+     * @param directory its working directory, with its log and its default data directory
      * @param arguments arguments of {@code rollcall agent}
      */
     public AgentProcess(String name, Path directory, List<String> arguments) {
         this.name = name;
+        this.directory = directory;
         this.log = directory.resolve(name + ".log");
         this.arguments = new ArrayList<>(arguments);
     }
@@ -135,6 +137,7 @@ public final class AgentProcess implements AutoCloseable {
         command.addAll(arguments);
         try {
             ProcessBuilder builder = new ProcessBuilder(command)
+                    .directory(directory.toFile())
                     .redirectErrorStream(true)
                     .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
             builder.environment().putAll(variables);
