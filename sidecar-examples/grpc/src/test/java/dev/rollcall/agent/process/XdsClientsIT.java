@@ -391,9 +391,10 @@ class XdsClientsIT {
         List<XdsTraffic> denied = new ArrayList<>(secureClients("Top_Secret", as.apply("client-reader")));
         denied.addAll(secureClients("all.Top_Secret", as.apply("client-reader")));
         denied.forEach(client -> assertFalse(client.results(0, 10).contains("s"), client.toString()));
-        assertTrue(
-                agent.log().contains("needs read permission on rollcall/instances/" + Labels.of("Top_Secret") + "/"),
-                agent::log);
+        Await.until(
+                "the log has the refusal",
+                () -> agent.log()
+                        .contains("needs read permission on rollcall/instances/" + Labels.of("Top_Secret") + "/"));
         Who root = callers.logIn(
                 voter,
                 "root",

@@ -156,7 +156,9 @@ class OwnershipIT {
         assertTrue(expect(401, Who.ANONYMOUS, sidecar, DRAIN).contains("--anonymous-hosts"));
         assertTrue(callers.run(sidecar, "drain", "payments").output().contains("--anonymous-hosts"));
         Await.until("the configured service is refused", () -> agent.log().contains("the store refuses billing/"));
-        assertTrue(agent.log().contains("refused POST /v1/agent/drain from " + Callers.REMOTE), agent::log);
+        Await.until(
+                "the refusal is logged",
+                () -> agent.log().contains("refused POST /v1/agent/drain from " + Callers.REMOTE));
         String doctor = callers.run(sidecar, "doctor").output();
         assertTrue(
                 doctor.contains("could not register billing") && doctor.contains("could not register orders"), doctor);

@@ -2,7 +2,6 @@ package dev.rollcall.agent.process.access;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
@@ -107,7 +106,7 @@ class SharedAgentIT {
                 "orders has expired",
                 () -> expect(200, Who.LOCAL, "GET /v1/services/orders/history").contains("expired"));
         assertFalse(expect(200, Who.LOCAL, "GET /v1/services/payments/history").contains("expired"), sidecar::log);
-        assertTrue(sidecar.log().contains("the others move to a new lease"), sidecar::log);
+        Await.until("the move is logged", () -> sidecar.log().contains("the others move to a new lease"));
     }
 
     @Test

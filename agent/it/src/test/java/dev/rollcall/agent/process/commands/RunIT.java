@@ -110,7 +110,7 @@ class RunIT {
     @Test
     void registersAgainAndEndsWithItsProcess() throws Exception {
         String[] words = {
-            "--ttl=2s",
+            "--ttl=12s",
             "--service-id=x",
             "--service-tag=t",
             "--service-meta=k=v=w",

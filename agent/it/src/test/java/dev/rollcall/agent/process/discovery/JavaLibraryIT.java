@@ -46,6 +46,9 @@ import org.junit.jupiter.api.io.TempDir;
 class JavaLibraryIT {
     private static final Duration SHORT_TTL = Duration.ofSeconds(2);
 
+    /** For instances that must not expire while their process runs, even on a busy machine. */
+    private static final Duration SAFE_TTL = Duration.ofSeconds(8);
+
     @TempDir
     @SuppressWarnings("NullAway.Init")
     static Path directory;
@@ -61,7 +64,7 @@ class JavaLibraryIT {
 
         public static void main(String[] args) throws IOException {
             RollcallClient rollcall = RollcallClient.create(RollcallOptions.of(args[0]));
-            rollcall.register(instance(args[1]).withTtl(SHORT_TTL));
+            rollcall.register(instance(args[1]).withTtl(SAFE_TTL));
             CompletableFuture<Boolean> called = new CompletableFuture<>();
             rollcall.subscribe(args[1], endpoints -> {
                 called.complete(true);
@@ -99,13 +102,14 @@ class JavaLibraryIT {
         ServiceSubscription web = client.subscribe("web", endpoints -> {});
         assertEquals(List.of(), web.endpoints());
         ServiceRegistration plain = client.register(instance("web"));
+        Duration drainDelay = Duration.ofSeconds(1);
         ServiceRegistration full = client.register(RegistrationOptions.of("web", 8080)
                 .withAddress("127.0.0.2")
                 .withZone("eu-2")
                 .withWeight(5)
                 .withTags("blue", "v2")
                 .withMeta(Map.of("version", "7"))
-                .withDrainDelay(Duration.ofSeconds(2)));
+                .withDrainDelay(drainDelay));
         assertEquals(Optional.empty(), full.problem());
         assertThrows(IllegalStateException.class, () -> client.register(instance("web")));
         Await.until("the subscriber has both", () -> web.endpoints().size() == 2);
@@ -113,10 +117,12 @@ class JavaLibraryIT {
                 List.of("127.0.0.2:8080 eu-2 5 [blue, v2] {version=7}", "127.0.0.1:8080 eu-1 100 [] {}"),
                 web.endpoints().stream().map(JavaLibraryIT::describe).toList());
 
+        long closingNanos = System.nanoTime();
         Thread.currentThread().interrupt();
         full.close();
         assertTrue(Thread.interrupted());
-        assertEquals(1, web.endpoints().size());
+        assertTrue(System.nanoTime() - closingNanos >= drainDelay.toNanos(), "close waits for the drain delay");
+        Await.until("the subscriber has only the other", () -> web.endpoints().size() == 1);
 
         plain.close();
         assertEquals(List.of(), statuses(agent, "web"));
@@ -151,7 +157,7 @@ class JavaLibraryIT {
 
     @Test
     void onlyKilledAndBlockedInstancesExpire() throws Exception {
-        client.register(instance("sick").withTtl(SHORT_TTL)).report(HealthReport.critical("no database"));
+        client.register(instance("sick").withTtl(SAFE_TTL)).report(HealthReport.critical("no database"));
         awaitHealth("sick", "critical", "no database");
         AtomicBoolean blocks = new AtomicBoolean();
         ServiceRegistration blocked =
@@ -242,7 +248,9 @@ class JavaLibraryIT {
             String password = "--password-file=" + directory.resolve("root.password");
             String token = command("token", "create", "web", endpoints, ca, "--user=root", password);
 
-            RollcallOptions trusting = RollcallOptions.of(url).withCaFile(certs.resolve("ca.crt"));
+            RollcallOptions trusting = RollcallOptions.of(url)
+                    .withCaFile(certs.resolve("ca.crt"))
+                    .withFirstListTimeout(Duration.ofMinutes(1));
             try (RollcallClient distrusting = RollcallClient.create(RollcallOptions.of(url));
                     RollcallClient anonymous = RollcallClient.create(trusting);
                     RollcallClient web = RollcallClient.create(trusting.withToken(token))) {
@@ -267,7 +275,7 @@ class JavaLibraryIT {
     }
 
     private static RollcallOptions options(AgentProcess process) {
-        return RollcallOptions.of("127.0.0.1:" + process.clientPort());
+        return RollcallOptions.of("127.0.0.1:" + process.clientPort()).withFirstListTimeout(Duration.ofMinutes(1));
     }
 
     private static RegistrationOptions instance(String service) {

@@ -141,7 +141,9 @@ class JdkClientIT {
                     () -> assertThrows(NoEndpointsException.class, wrong::pick)
                             .toString()
                             .contains("status 400"));
-            assertTrue(impatient.lookup("web?port=a&port=b").isCompletedExceptionally());
+            Await.until(
+                    "lookups fail at once",
+                    () -> impatient.lookup("web?port=a&port=b").isCompletedExceptionally());
         }
     }
 

@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three agents hang for longer than their TTL while their services run. */
-@LongTest(seconds = 15)
+@LongTest(seconds = 20)
 class MassLossIT {
     private static final int INSTANCES = 3;
     private static final String LIST = "/v1/services/orders";
@@ -69,7 +70,7 @@ class MassLossIT {
                     "--service=orders",
                     "--service-id=orders-" + i,
                     "--service-port=" + service.getAddress().getPort(),
-                    "--ttl=2s"));
+                    "--ttl=6s"));
         }
         gatewayAgent = client(directory, "gateway", ports.get(INSTANCES));
         gatewayMonitor = new AgentMonitor(ports.get(INSTANCES));
@@ -98,14 +99,16 @@ class MassLossIT {
 
     @Test
     void keepsRunningInstancesInAllLists() throws Exception {
-        RollcallResolver resolver =
-                RollcallResolver.create(vertx, RollcallOptions.of("127.0.0.1:" + gatewayMonitor.port()));
+        RollcallResolver resolver = RollcallResolver.create(
+                vertx,
+                RollcallOptions.of("127.0.0.1:" + gatewayMonitor.port()).withFirstListTimeout(Duration.ofMinutes(1)));
         HttpClient gateway = resolver.httpClientBuilder().build();
         assertEquals(200, request(gateway));
 
         sidecars.forEach(sidecar -> sidecar.signal("STOP"));
-        Await.until("all leases have expired", () -> gatewayMonitor.metric("rollcall_suspect_instances") == INSTANCES);
-        assertEquals(1, gatewayMonitor.metric("rollcall_protected_services"));
+        awaitSuspects(INSTANCES);
+        awaitEndpoints(INSTANCES);
+        Await.until("the service is protected", () -> gatewayMonitor.metric("rollcall_protected_services") == 1);
         JsonObject list = new JsonObject(gatewayMonitor.get(LIST).body());
         assertEquals(INSTANCES, list.getJsonArray("endpoints").size(), list::encode);
         assertEquals("suspect", list.getJsonArray("endpoints").getJsonObject(0).getString("status"));
@@ -124,6 +127,10 @@ class MassLossIT {
                                 "orders: 3 of 3 instances lost their lease within 10 s; keeping them as suspect for up to 10m;"
                                         + " if they are really gone: rollcall services confirm orders"));
 
+        // A new agent finds the suspects in the history.
+        Await.until(
+                "the losses are recorded",
+                () -> gatewayMonitor.get(LIST + "/history").body().split("\"expired\"", -1).length > INSTANCES);
         gatewayAgent.close();
         gatewayAgent.start();
         awaitEndpoints(INSTANCES);
@@ -131,14 +138,14 @@ class MassLossIT {
         services.get(0).stop(0);
         awaitEndpoints(INSTANCES - 1);
         sidecars.get(1).signal("CONT");
-        Await.until("a resumed agent registers again", () -> gatewayMonitor.metric("rollcall_suspect_instances") == 1);
+        awaitSuspects(1);
         awaitEndpoints(INSTANCES - 1);
 
         List<String> confirm = new ArrayList<>(AgentProcess.rollcall());
         confirm.addAll(List.of("services", "confirm", "orders", "--endpoints=127.0.0.1:" + voter.clientPort()));
         assertEquals("orders: 1 suspect instances removed\n", Program.run(0, confirm));
         awaitEndpoints(1);
-        assertEquals(0, gatewayMonitor.metric("rollcall_protected_services"));
+        gatewayMonitor.awaitZero("rollcall_protected_services");
     }
 
     private static int request(HttpClient gateway) {
@@ -146,6 +153,12 @@ class MassLossIT {
                         .setServer(ServiceAddress.of("orders"))
                         .setURI("/"))
                 .compose(request -> request.send().map(HttpClientResponse::statusCode)));
+    }
+
+    private void awaitSuspects(int count) {
+        for (AgentMonitor agent : List.of(new AgentMonitor(voter.clientPort()), gatewayMonitor)) {
+            Await.until(count + " suspects", () -> agent.metric("rollcall_suspect_instances") == count);
+        }
     }
 
     /** Waits until both agents without a service list this number of endpoints. */

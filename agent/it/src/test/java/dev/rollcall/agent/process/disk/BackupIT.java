@@ -62,7 +62,7 @@ class BackupIT {
             agent.withArguments("--backup-interval=1h").start();
             monitor.awaitReady();
             Await.until("the last good backup is found", () -> monitor.metric(AGE) < 3_600);
-            assertTrue(agent.log().contains(newest + " is damaged"), agent::log);
+            Await.until("the damage is logged", () -> agent.log().contains(newest + " is damaged"));
             assertEquals(saved, files(backups));
             assertFalse(agent.log().contains(" ERROR "), agent::log);
         }

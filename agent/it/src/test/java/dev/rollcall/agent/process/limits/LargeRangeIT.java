@@ -429,7 +429,9 @@ class LargeRangeIT {
         assertTrue(cut.getCause() instanceof EtcdException, cut::toString);
         if (!forwarded) { // the client agent runs out of memory for them first, and closes their connections
             assertTrue(voter.monitor.metric("rollcall_large_responses_refused_total") > refused, voter::lastLines);
-            assertTrue(voter.log().contains("the client has read nothing of a large response"), voter::lastLines);
+            Await.until(
+                    "the reason is logged",
+                    () -> voter.log().contains("the client has read nothing of a large response"));
         }
         loop.runOnContext(v -> stalled.forEach(ResponseParts::close));
     }

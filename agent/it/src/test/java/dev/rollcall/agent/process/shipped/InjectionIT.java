@@ -63,7 +63,7 @@ class InjectionIT {
                 () -> !warnings(admit("default", pod("spec: {terminationGracePeriodSeconds: 0}")))
                         .isEmpty());
         Await.until(
-                "pods get an agent", () -> !admit("default", pod("{}")).body().contains("has added no agent"));
+                "pods get an agent", () -> admit("default", pod("{}")).body().contains("ROLLCALL_JOIN"));
     }
 
     /** Starts the API server with the flags of the manual. */
@@ -178,7 +178,8 @@ class InjectionIT {
                 "registry", yaml("injection: {enabled: true, image: 'rollcall:0.3.0-native'}"), "--namespace=b");
         kubernetes.install("registry", VALUES);
         JsonObject choosing = pod("given: {release: b/registry}");
-        Await.until("the release is active", () -> admit("default", choosing).statusCode() == 201);
+        Await.until(
+                "the release is active", () -> admit("default", choosing).body().contains("ROLLCALL_JOIN"));
 
         JsonObject stored = admitted(admit("default", choosing));
         assertContains("registry.b.svc:2379", stored.encode());

@@ -187,7 +187,7 @@ class SyncIT {
         awaitReady("machines", "10.2.0.1:81", "10.2.0.2:82");
         awaitEvent("machines", "c is left out");
         callers.ok(port, "split", "orders", "kubernetes=10");
-        assertEquals(10, instances("orders").get(3).getDouble("share"), 0.001);
+        cluster.await(true, () -> Math.abs(instances("orders").get(3).getDouble("share") - 10) < 0.001);
         callers.ok(port, "deregister", "orders", "b");
         callers.ok(port, "deregister", "orders", "c");
         awaitReady("machines", "10.2.0.1:81");
