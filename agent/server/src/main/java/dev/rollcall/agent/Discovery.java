@@ -23,6 +23,7 @@ import dev.rollcall.agent.http.consul.kv.KvRoutes;
 import dev.rollcall.agent.http.discovery.AgentView;
 import dev.rollcall.agent.http.discovery.DiscoveryRoutes;
 import dev.rollcall.agent.http.discovery.HistoryRoutes;
+import dev.rollcall.agent.http.discovery.SiteRoutes;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
@@ -118,7 +119,7 @@ final class Discovery {
         this.vertx = vertx;
         this.ownAddresses.addAll(ownAddresses);
         String agentId = config.identity().agentId();
-        String datacenter = config.discovery().datacenter();
+
         boolean mayHoldStore = config.identity().role() != ConfiguredRole.CLIENT;
 
         OwnUsers users = OwnUsers.of(role, config.auth());
@@ -141,7 +142,7 @@ final class Discovery {
         limitTable(table, config, role);
         this.catalog = catalog(vertx, config, role, users, table);
         HeapPool pool = HeapPool.ofThisProcess();
-        pool.add(Part.TABLE, table::heapBytes);
+
         pool.add(Part.REGISTRATIONS, registry.services()::heapBytes);
         pool.add(Part.CATALOG, () -> catalog.status().bytes());
         this.history = new History(vertx, store, agentId, mayHoldStore, table);
@@ -153,13 +154,14 @@ final class Discovery {
         Supplier<Nodes.Host> self = () -> new Nodes.Host(agentId, hostAddress, Nodes.Agent.ALIVE, node.state(), 0);
         RemoteOperations.Stores stores = new RemoteOperations.Stores(store, lookups, members::get);
         this.operations = new RemoteOperations(vertx, config, role, registry, history, stores, self, gate, metrics);
+        pool.add(Part.TABLE, () -> table.heapBytes() + table.sites().heapBytes() + operations.importedBytes());
         // Blocking queries and event streams leave an eighth of the connections to other requests.
         long maxWaiting = maxConnections - maxConnections / 8;
         BlockingQueries blockingQueries = new BlockingQueries((int) Math.min(BlockingQueries.MAX, maxWaiting));
         NodeChecks checks = new NodeChecks(operations.nodes(), self, registry.services());
         long valueBytes = HeapShares.ofThisProcess().consulValueBytes();
-        this.consulKeys = new KvRoutes(
-                vertx, gate, users.consul(), table, catalog, checks, agentId, datacenter, blockingQueries, valueBytes);
+        this.consulKeys =
+                new KvRoutes(vertx, gate, users.consul(), table, catalog, checks, agentId, blockingQueries, valueBytes);
         AgentInfo info = info(config, role, self, members);
         this.routes = routes(config, role, info, blockingQueries, maxWaiting, new LimitMetrics(metrics));
         xdsMetrics(metrics);
@@ -176,7 +178,7 @@ final class Discovery {
         EndpointTable table = registry.table();
         Registrar registrar = operations.registrar();
         NodeList nodes = operations.nodes();
-        var names = dns.serve(table, catalog.names(nodes), info.datacenter(), gate.readableByDns(vertx));
+        var names = dns.serve(table, catalog.names(nodes), gate.readableByDns(vertx));
         AgentView view = new AgentView(
                 info.name(),
                 config.identity().role().name().toLowerCase(Locale.ROOT),
@@ -202,6 +204,7 @@ final class Discovery {
                 consul::mountOn,
                 consulKeys::mountOn,
                 dns.httpRoute()::mountOn,
+                new SiteRoutes(table, catalog, operations.reader(), gate)::mountOn,
                 operations::mountOn);
     }
 
@@ -230,11 +233,11 @@ final class Discovery {
         return new Catalog(vertx, table, config.discovery().catalog(), maxInstances, voter);
     }
 
-    private static AgentInfo info(AgentConfig config, AgentRole role, Supplier<Nodes.Host> self, MemberList members) {
+    private AgentInfo info(AgentConfig config, AgentRole role, Supplier<Nodes.Host> self, MemberList members) {
         return new AgentInfo(
                 config.identity().agentId(),
                 config.identity().hostName(),
-                config.discovery().datacenter(),
+                registry.table()::directory,
                 role::holdsStore,
                 self,
                 members::get,
@@ -245,12 +248,18 @@ final class Discovery {
     private static void limitTable(EndpointTable table, AgentConfig config, AgentRole role) {
         table.withMaxBytes(
                 HeapShares.ofThisProcess().tableBytes(config.identity().role() != ConfiguredRole.CLIENT));
+        OnDemand held = new OnDemand(
+                () -> !role.holdsStore(),
+                config.discovery().holdUsedOnly(),
+                config.discovery().heldServices(),
+                config.storage().dataDir().resolve(USED_SERVICES));
+        table.sites()
+                .configure(
+                        config.discovery().datacenter(),
+                        HeapShares.ofThisProcess().siteBytes(),
+                        held);
         if (config.identity().role() != ConfiguredRole.VOTER) {
-            table.onDemand(new OnDemand(
-                    () -> !role.holdsStore(),
-                    config.discovery().holdUsedOnly(),
-                    config.discovery().heldServices(),
-                    config.storage().dataDir().resolve(USED_SERVICES)));
+            table.onDemand(held);
         }
     }
 

@@ -7,9 +7,11 @@ import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.http.discovery.AgentListRoutes;
 import dev.rollcall.agent.http.discovery.InstanceRoutes;
 import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.registration.ExternalRegistrar;
 import dev.rollcall.agent.registration.Registrar;
-import dev.rollcall.agent.registration.Splits;
+import dev.rollcall.agent.registration.Rules;
+import dev.rollcall.agent.sites.SiteConnector;
 import dev.rollcall.net.heap.HeapPool;
 import dev.rollcall.net.heap.HeapPool.Part;
 import dev.rollcall.net.heap.HeapShares;
@@ -20,6 +22,7 @@ import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.agents.ServerList;
 import dev.rollcall.registry.agents.VanishedAgents;
+import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.external.ExternalChecker;
 import dev.rollcall.registry.external.ExternalNodes;
 import dev.rollcall.registry.external.ExternalServices;
@@ -31,12 +34,15 @@ import dev.rollcall.registry.local.Presence;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.sites.SiteImporters;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonArray;
 import io.vertx.ext.web.Router;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects the parts with which any agent sees and changes the others: external services, overrides and the list of agents. The
@@ -51,9 +57,11 @@ final class RemoteOperations {
     private final NodeList nodes;
     private final LocalNode node;
     private final Presence presence;
+    private final SiteImporters sites;
     private final Registrar registrar;
     private final InstanceRoutes instanceRoutes;
     private final AgentListRoutes agentRoutes;
+    private @Nullable Future<Boolean> votersImport;
 
     /**
      * The views of the store that an agent has.
@@ -94,6 +102,7 @@ final class RemoteOperations {
         history.whileRecorder(elected -> agents.start(), agents::stop);
         AbandonedImports imports = new AbandonedImports(loop, stores.own());
         history.whileRecorder(elected -> imports.start(), imports::stop);
+        this.sites = importers(loop, stores.own(), table);
         AgentConfig.Credentials user = config.auth().agent();
         String zone = config.discovery().zone();
         Supplier<String> roleName = () -> role.holdsStore() ? "voter" : "client";
@@ -110,7 +119,7 @@ final class RemoteOperations {
                 new NodeList(loop, reader, new ServerList(members, loop::nanoTime), self, table::isOutdated, maxBytes);
         this.external =
                 new ExternalRegistrar(registrar, definitions, new ExternalNodes(loop, reader, definitions), nodes);
-        this.instanceRoutes = new InstanceRoutes(registrar, external, new Splits(registry.table()), gate);
+        this.instanceRoutes = new InstanceRoutes(registrar, external, new Rules(registry.table()), gate);
         metrics.gauge(
                 "rollcall_agents_alive",
                 "Agents that renew their lease; 0 unless this agent records the history.",
@@ -127,6 +136,39 @@ final class RemoteOperations {
                 "rollcall_imports_abandoned",
                 "Sources of imported instances whose sync is gone; 0 unless this agent records the history.",
                 imports::count);
+    }
+
+    private SiteImporters importers(EventLoopExecutor loop, KeyValue store, EndpointTable table) {
+        Function<EventLoopExecutor, Probes> probes = on -> new Probes(on, HostResolver.ofSuspects(on.vertx())::resolve);
+        Function<KeyValue, EndpointTable> newTable = other -> config.discovery().protection()
+                ? EndpointTable.withProtection(loop, other, probes)
+                : new EndpointTable(loop.vertx(), other);
+        // Each revision takes space in the state file, and in the index on the heap.
+        long bytesPerHour = Math.min(
+                config.limits().member().quotaBackendBytes() / 4,
+                HeapShares.ofThisProcess().heapBytes() / 2);
+        SiteImporters.Options options = new SiteImporters.Options(
+                config.identity().agentId(),
+                this::mayImport,
+                new SiteConnector(loop.vertx())::connect,
+                newTable,
+                bytesPerHour);
+        return new SiteImporters(loop, store, table, options);
+    }
+
+    private boolean mayImport() {
+        if (votersImport == null || votersImport.failed()) {
+            votersImport = membersAreAgents();
+        }
+        return role.holdsStore() || Boolean.FALSE.equals(votersImport.result());
+    }
+
+    long importedBytes() {
+        return sites.heapBytes();
+    }
+
+    KeyValue reader() {
+        return reader;
     }
 
     /** Only Rollcall's store has an id; the members of etcd are no agents. */
@@ -175,6 +217,6 @@ final class RemoteOperations {
     }
 
     Future<Void> stop() {
-        return presence.stop();
+        return Future.join(presence.stop(), sites.stop()).mapEmpty();
     }
 }

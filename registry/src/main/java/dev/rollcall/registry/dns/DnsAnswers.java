@@ -1,5 +1,6 @@
 package dev.rollcall.registry.dns;
 
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.netty.handler.codec.dns.DefaultDnsRawRecord;
 import io.netty.handler.codec.dns.DnsRawRecord;
@@ -26,7 +27,8 @@ public final class DnsAnswers {
         String rooted = DnsQuery.normalizedName(name.endsWith(".") ? name : name + ".");
         String full = rooted.endsWith("." + ZONE) ? rooted : rooted + ZONE;
         QueryData data = new QueryData(
-                service -> Future.succeededFuture(snapshot.find(service)),
+                (site, service) -> Future.succeededFuture(snapshot.find(service)),
+                SiteDirectory.of(SiteDirectory.DEFAULT_NAME),
                 new TableNames(() -> snapshot),
                 snapshot.index());
         DnsZone.Question question = new DnsZone.Question(data, full, type.wireType(), 0, 0);

@@ -8,6 +8,7 @@ import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,7 @@ public final class DnsResolver {
      */
     private final AtomicIntegerArray rotations;
 
-    private final Function<String, Future<Lookup.Found>> services;
+    private final BiFunction<String, String, Future<Lookup.Found>> services;
 
     /** @param ttlSeconds TTL of records while the table is current */
     public DnsResolver(DnsZone zone, EndpointTable table, int ttlSeconds) {
@@ -42,7 +43,7 @@ public final class DnsResolver {
         this.catalog = catalog;
         this.ttlSeconds = ttlSeconds;
         this.rotations = new AtomicIntegerArray(ROTATION_SLOTS);
-        this.services = lookup::find;
+        this.services = (site, name) -> lookup.site(site).find(name);
     }
 
     private DnsResolver(DnsResolver all, Function<String, Future<Boolean>> readable) {
@@ -51,9 +52,9 @@ public final class DnsResolver {
         this.ttlSeconds = all.ttlSeconds;
         this.rotations = all.rotations;
         this.catalog = new ReadableNames(all.catalog, readable);
-        this.services = name -> readable.apply(name)
+        this.services = (site, name) -> readable.apply(name)
                 .compose(shown -> shown
-                        ? lookup.find(name)
+                        ? all.services.apply(site, name)
                         : Future.succeededFuture(new Lookup.Found(
                                 ServiceView.of(name, 0, List.of()), new Lookup.Version(0, 0, 0), false)));
     }
@@ -96,7 +97,11 @@ public final class DnsResolver {
         int question = 31 * name.hashCode() + type.intValue();
         int rotation = rotations.getAndIncrement(Math.floorMod(complete ? question : ~question, ROTATION_SLOTS));
         return answer(new DnsZone.Question(
-                new QueryData(services, catalog, version.index()), name, type, currentTtlSeconds(), rotation));
+                new QueryData(services, lookup.directory(), catalog, version.index()),
+                name,
+                type,
+                currentTtlSeconds(),
+                rotation));
     }
 
     /** Like {@link #lookUp}, but does not wait: the answer is SERVFAIL if a list is not in memory. */

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.dns;
 
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.SiteDirectory;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import java.util.ArrayList;
@@ -14,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * only on these lists and the question; cached data only saves time.
  *
  * <p>Names resolve only to endpoints that may receive traffic. A name without such endpoints exists but has no records.
- * So does every name that has names below it (RFC 8020). Names in {@code service.<datacenter>.<domain>} are accepted for
- * compatibility with Consul, with any datacenter.
+ * So does every name that has names below it (RFC 8020). Names in {@code service.<site>.<domain>} are those of that site.
+ * A cluster that has never had a name or a link answers for any site itself.
  */
 public final class DnsZone {
     /** Default domain. */
@@ -148,8 +149,10 @@ public final class DnsZone {
         List<String> labels = labels(name);
         int kind = NodeNames.kindAt(labels);
         int datacenter = kind < 0 ? datacenterAt(labels) : kind + 1;
-        EndpointGroup group =
-                kind < 0 ? group(question.data(), labels.subList(0, datacenter)) : host(question, labels, kind);
+        EndpointGroup group = null;
+        if (question.data().enter(datacenter < labels.size() ? labels.get(datacenter) : "")) {
+            group = kind < 0 ? group(question.data(), labels.subList(0, datacenter)) : host(question, labels, kind);
+        }
         if (group == unknown) {
             return DnsAnswer.error(DnsResponseCode.SERVFAIL, name, question.type());
         }
@@ -161,7 +164,9 @@ public final class DnsZone {
         RecordSet found = group == null
                 ? RecordSet.EMPTY
                 : group.records(question.type(), question.ttlSeconds(), question.rotation());
-        if (datacenter < labels.size() && !found.records().isEmpty()) {
+        if (datacenter < labels.size()
+                && !found.records().isEmpty()
+                && question.data().site().isEmpty()) {
             datacenterListener.accept(labels.get(datacenter));
         }
         return existing(question, domain, found);
@@ -171,9 +176,9 @@ public final class DnsZone {
         return List.of(name.substring(0, name.length() - domain.length() - 1).split("\\.", -1));
     }
 
-    /** Whether a name of this domain is in another datacenter, or is one of the servers. Another Consul knows these better. */
+    /** Whether a name of this domain is in an unknown datacenter, or is one of the servers. Another Consul knows these better. */
     @API(status = API.Status.INTERNAL)
-    public boolean isOfOtherCluster(String name, String ownDatacenter) {
+    public boolean isOfOtherCluster(String name, SiteDirectory sites) {
         if (!contains(name) || name.equals(domain) || name.equals(serverName)) {
             return false;
         }
@@ -182,7 +187,7 @@ public final class DnsZone {
         int datacenter = kind < 0 ? datacenterAt(labels) : kind + 1;
         int service = labels.lastIndexOf(SERVICE);
         boolean named = datacenter > 0 && datacenter < labels.size();
-        return (named && !labels.get(datacenter).equals(ownDatacenter))
+        return (named && !sites.knows(labels.get(datacenter)))
                 || (service > 0 && labels.get(service - 1).equals(QueryData.SERVERS));
     }
 

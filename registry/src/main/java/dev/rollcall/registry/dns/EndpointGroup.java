@@ -230,7 +230,10 @@ final class EndpointGroup {
     }
 
     static String instanceName(Instance instance, String serviceSuffix) {
-        return instance.id() + "." + instance.service() + "." + serviceSuffix;
+        String suffix = instance.site().isEmpty()
+                ? serviceSuffix
+                : serviceSuffix.replaceFirst("\\.", "." + instance.site() + ".");
+        return instance.id() + "." + instance.service() + "." + suffix;
     }
 
     private static String withFinalDot(String host) {

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.dns;
 
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
@@ -8,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
@@ -18,10 +20,12 @@ final class QueryData {
     /** The service of {@link DnsCatalog#servers}. */
     static final String SERVERS = "consul";
 
-    private final Function<String, Future<Lookup.Found>> lookup;
+    private final BiFunction<String, String, Future<Lookup.Found>> lookup;
+    private final SiteDirectory sites;
     private final DnsCatalog catalog;
     private final long serial;
     private Map<String, Future<?>> awaited = Map.of();
+    private String site = "";
 
     /** The query has to wait for a list, or the list is unavailable. */
     static final class Pending extends RuntimeException {
@@ -33,8 +37,16 @@ final class QueryData {
         }
     }
 
-    /** @param serial of the zone */
-    QueryData(Function<String, Future<Lookup.Found>> lookup, DnsCatalog catalog, long serial) {
+    /**
+     * @param lookup takes a site and a service
+     * @param serial of the zone
+     */
+    QueryData(
+            BiFunction<String, String, Future<Lookup.Found>> lookup,
+            SiteDirectory sites,
+            DnsCatalog catalog,
+            long serial) {
+        this.sites = sites;
         this.lookup = lookup;
         this.catalog = catalog;
         this.serial = serial;
@@ -44,9 +56,23 @@ final class QueryData {
         return serial;
     }
 
+    /** Sets the site of the name that is resolved next. Returns false if no site has this label; it is empty for none. */
+    boolean enter(String label) {
+        site = sites.inUse() ? label : "";
+        return site.isEmpty() || sites.knows(site);
+    }
+
+    String site() {
+        return site;
+    }
+
+    private boolean isRemote() {
+        return sites.links().containsKey(site);
+    }
+
     Lookup.Found service(String name) {
-        Lookup.Found found = read("", name, lookup);
-        if (!name.equals(SERVERS)) {
+        Lookup.Found found = read(site.isEmpty() ? "" : site + "/", name, service -> lookup.apply(site, service));
+        if (!name.equals(SERVERS) || isRemote()) {
             return found;
         }
         List<Instance> all = new ArrayList<>(read("servers ", "", none -> catalog.servers()));
@@ -56,7 +82,7 @@ final class QueryData {
     }
 
     List<Instance> node(String name) {
-        return read("node ", name, catalog::node);
+        return isRemote() ? List.of() : read("node ", name, catalog::node);
     }
 
     List<Instance> at(String address) {
@@ -64,7 +90,7 @@ final class QueryData {
     }
 
     boolean hasTag(String tag) {
-        return read("tag ", tag, catalog::hasTag);
+        return !sites.links().isEmpty() || read("tag ", tag, catalog::hasTag);
     }
 
     @SuppressWarnings("unchecked") // the kind decides the type

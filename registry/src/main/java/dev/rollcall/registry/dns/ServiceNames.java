@@ -2,6 +2,7 @@ package dev.rollcall.registry.dns;
 
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.ServiceView;
 import java.util.ArrayList;
@@ -31,6 +32,8 @@ final class ServiceNames {
     /** Memory of the copy of an instance with another port or weight. */
     private static final int COPY_BYTES = 140;
 
+    private final ServiceView whole;
+    private final Target target;
     private final ServiceView view;
     private final String serviceSuffix;
     private final DnsBalance balance;
@@ -53,10 +56,12 @@ final class ServiceNames {
      * @param serviceSuffix suffix of service names, for example {@code service.rollcall.}
      * @param cached receives the memory of the records and indexes that are kept
      */
-    ServiceNames(ServiceView view, String serviceSuffix, DnsBalance balance, LongConsumer cached) {
+    ServiceNames(ServiceView whole, Target target, String serviceSuffix, DnsBalance balance, LongConsumer cached) {
         this.balance = balance;
         this.cached = cached;
-        this.view = view;
+        this.whole = whole;
+        this.target = target;
+        this.view = whole.select(target);
         this.serviceSuffix = serviceSuffix;
         this.all = new EndpointGroup(view.endpoints(), serviceSuffix, balance, cached);
     }
@@ -64,7 +69,7 @@ final class ServiceNames {
     /** Whether this index was built from the current state of the service. */
     @SuppressWarnings("ReferenceEquality") // unchanged views are identical objects; equals would compare all instances
     boolean isOf(ServiceView current) {
-        return view == current;
+        return whole == current;
     }
 
     /** Returns the name of the service in the table. */
@@ -97,12 +102,17 @@ final class ServiceNames {
     }
 
     private ServiceNames subset(List<String> tags, String port) {
-        return subsets.computeIfAbsent(new Target(view.name(), tags, List.of(), List.of(), port), target -> {
-            ServiceView selected = view.select(target);
+        return subsets.computeIfAbsent(narrowed(tags, port), subset -> {
+            ServiceNames names = new ServiceNames(whole, subset, serviceSuffix, balance, cached);
             cached.accept(ServiceNamesCache.SERVICE_BYTES
-                    + (long) COPY_BYTES * (tags.size() + selected.instances().size()));
-            return new ServiceNames(selected, serviceSuffix, balance, cached);
+                    + (long) COPY_BYTES * (tags.size() + names.view.instances().size()));
+            return names;
         });
+    }
+
+    private Target narrowed(List<String> tags, String port) {
+        return new Target(
+                view.name(), tags, List.of(), List.of(), port.isEmpty() ? target.port() : port, target.site());
     }
 
     /** Resolves the protocol of RFC 2782. Any other than TCP is a tag, as in Consul, or else a port. */
@@ -195,9 +205,16 @@ final class ServiceNames {
         Map<String, List<Instance>> tags = new HashMap<>();
         Map<String, List<Instance>> zones = new HashMap<>();
         Set<String> ports = new HashSet<>();
+        boolean failsOver = target.site().isEmpty() && !whole.failover().isEmpty();
         for (Instance instance : view.instances()) {
             ports.addAll(instance.ports().keySet());
+            if (failsOver && !instance.site().isEmpty()) {
+                continue; // its tags count only if the rule says so, and its own name is below its site
+            }
             instances.put(instance.id(), instance);
+            if (!instance.site().isEmpty()) {
+                instances.putIfAbsent(SiteCopy.alias(instance), instance);
+            }
             instance.tags().stream()
                     .filter(DnsRecord::isDomainName)
                     .map(DnsQuery::normalizedName)
@@ -206,7 +223,16 @@ final class ServiceNames {
             add(zones, DnsQuery.normalizedName(instance.zone()), instance);
         }
         cached.accept(INDEX_BYTES * (instances.size() + ports.size() + 4L * tags.size() + 4L * zones.size()));
-        return new Parts(instances, groups(tags), groups(zones), ports);
+        Map<String, EndpointGroup> byTag = groups(tags);
+        for (String tag : failsOver ? whole.failover().keySet() : Set.<String>of()) {
+            ServiceView tagged = whole.select(narrowed(List.of(tag), ""));
+            if (tagged.exists() && DnsRecord.isDomainName(tag)) {
+                byTag.put(
+                        DnsQuery.normalizedName(tag),
+                        new EndpointGroup(tagged.endpoints(), serviceSuffix, balance, cached));
+            }
+        }
+        return new Parts(instances, byTag, groups(zones), ports);
     }
 
     private static void add(Map<String, List<Instance>> lists, String name, Instance instance) {

@@ -2,8 +2,10 @@ package dev.rollcall.registry.dns;
 
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.ServiceView;
 import java.lang.ref.SoftReference;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,18 +39,24 @@ final class ServiceNamesCache {
     /** Returns null if the service has no instances. */
     @Nullable
     ServiceNames get(QueryData data, String label) {
-        SoftReference<ServiceNames> kept = byLabel.get(label);
+        String key = data.site().isEmpty() ? label : label + " " + data.site();
+        SoftReference<ServiceNames> kept = byLabel.get(key);
         ServiceNames names = kept == null ? null : kept.get();
         ServiceView view =
                 data.service(names == null ? service(label) : names.service()).view();
-        if (view.instances().isEmpty()) {
-            byLabel.remove(label);
+        if (data.site().isEmpty() ? !view.exists() : view.instances().isEmpty()) {
+            byLabel.remove(key);
             return null;
         }
         if (names == null || !names.isOf(view)) {
             built(SERVICE_BYTES);
-            names = new ServiceNames(view, serviceSuffix, balance, this::built);
-            byLabel.put(label, new SoftReference<>(names));
+            names = new ServiceNames(
+                    view,
+                    new Target(view.name(), List.of(), List.of(), List.of(), "", data.site()),
+                    serviceSuffix,
+                    balance,
+                    this::built);
+            byLabel.put(key, new SoftReference<>(names));
         }
         return names;
     }

@@ -21,7 +21,9 @@ public enum EventType {
     /** An operator has confirmed that the suspects of the service are gone. The event has no instance. */
     CONFIRMED,
     /** An operator has set or ended the split of the service; the reason has the shares. The event has no instance. */
-    SPLIT;
+    SPLIT,
+    /** An operator has changed the rule of failover, or the service has failed over or returned. The event has no instance. */
+    FAILOVER;
 
     private final String text = name().toLowerCase(Locale.ROOT);
 
@@ -32,7 +34,7 @@ public enum EventType {
 
     /** Whether the instance does not exist afterwards. */
     boolean isRemoval() {
-        return this == DEREGISTERED || this == EXPIRED || this == CONFIRMED || this == SPLIT;
+        return this == DEREGISTERED || this == EXPIRED || this == CONFIRMED || this == SPLIT || this == FAILOVER;
     }
 
     static EventType of(Status status) {

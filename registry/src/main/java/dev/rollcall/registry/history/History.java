@@ -76,6 +76,9 @@ public final class History {
 
     private static long revisionWithoutInstances(EndpointTable table) {
         TableSnapshot snapshot = table.snapshot();
+        if (!table.directory().links().isEmpty()) {
+            return 0;
+        }
         if (snapshot.holdsAll()) {
             return snapshot.services().isEmpty() ? snapshot.revision() : 0;
         }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
@@ -130,7 +131,8 @@ class DnsBalanceTest {
         DnsCatalog unused = new TableNames(() -> {
             throw new AssertionError("names of a service need no catalog");
         });
-        QueryData data = new QueryData(service -> Future.succeededFuture(web), unused, 1);
+        QueryData data =
+                new QueryData((site, service) -> Future.succeededFuture(web), SiteDirectory.of("dc1"), unused, 1);
         return Objects.requireNonNull(
                 zone.answer(new DnsZone.Question(data, name + ".service.rollcall.", type, 0, rotation)));
     }

@@ -367,7 +367,11 @@ class DnsZoneTest {
     }
 
     private QueryData data() {
-        return new QueryData(table::find, DnsCatalog.of(table), table.snapshot().index());
+        return new QueryData(
+                (site, service) -> table.site(site).find(service),
+                table.directory(),
+                DnsCatalog.of(table),
+                table.snapshot().index());
     }
 
     @Test
@@ -435,7 +439,7 @@ class DnsZoneTest {
                 "shop.service.grpc.port.dc1.dc.rollcall",
                 "_shop._tcp.service.grpc.port.rollcall")) {
             assertEquals("100 91 s1, 100 92 s2", shop(name), name);
-            assertFalse(zone.isOfOtherCluster(zone.complete(name), "dc1"), name);
+            assertFalse(zone.isOfOtherCluster(zone.complete(name), table.directory()), name);
             for (String above = zone.complete(name);
                     !above.isEmpty();
                     above = above.substring(above.indexOf('.') + 1)) {

@@ -15,6 +15,7 @@ import io.vertx.core.net.SSLOptions;
 import io.vertx.core.net.ServerSSLOptions;
 import io.vertx.core.net.TrustOptions;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -111,7 +112,13 @@ public final class TlsCredentials {
      * @throws IOException if a file cannot be used; the message names it and is meant for the operator
      */
     public static TlsCredentials of(String name, TlsSettings settings) throws IOException {
-        return new TlsCredentials(name, settings, current -> load(settings, current));
+        return new TlsCredentials(name, settings, current -> load(settings, current, TlsCredentials::read));
+    }
+
+    /** Like {@link #of(String, TlsSettings)}, with the content of the files by their names. */
+    public static TlsCredentials of(String name, TlsSettings settings, Map<String, String> files) throws IOException {
+        FileReader given = file -> files.getOrDefault(file, "").getBytes(StandardCharsets.ISO_8859_1);
+        return new TlsCredentials(name, settings, current -> load(settings, current, given));
     }
 
     /** Creates a certificate for these hosts in memory, and a new one before it expires. Nothing is verified. */
@@ -284,18 +291,22 @@ public final class TlsCredentials {
         return server;
     }
 
-    private static Loaded load(TlsSettings settings, @Nullable Loaded current) throws IOException {
+    private interface FileReader {
+        byte[] read(String file) throws IOException;
+    }
+
+    private static Loaded load(TlsSettings settings, @Nullable Loaded current, FileReader reader) throws IOException {
         TlsSettings.Files names = settings.files();
         Map<String, byte[]> files = new HashMap<>();
         for (TlsSettings.KeyFiles pair : Arrays.asList(names.server(), names.client())) {
             if (pair != null) {
-                files.put(pair.certificate(), read(pair.certificate()));
-                files.put(pair.key(), read(pair.key()));
+                files.put(pair.certificate(), reader.read(pair.certificate()));
+                files.put(pair.key(), reader.read(pair.key()));
             }
         }
         for (String file : Arrays.asList(names.ca(), names.crl())) {
             if (file != null) {
-                files.put(file, read(file));
+                files.put(file, reader.read(file));
             }
         }
         if (current != null

@@ -9,6 +9,8 @@ import dev.rollcall.agent.cli.migrate.AuthChanges;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.storage.api.AuthEnableRequest;
 import dev.rollcall.storage.api.AuthRoleGetRequest;
 import dev.rollcall.storage.api.AuthRoleGetResponse;
@@ -36,7 +38,12 @@ import picocli.CommandLine.Parameters;
         name = "auth",
         description =
                 "Sets up authentication, so that only the owner of a service can change it. etcdctl manages further users and roles, and disables it.",
-        subcommands = {AuthCommand.Init.class, AuthCommand.GrantService.class, AuthCommand.GrantSync.class},
+        subcommands = {
+            AuthCommand.Init.class,
+            AuthCommand.GrantService.class,
+            AuthCommand.GrantSync.class,
+            AuthCommand.GrantSite.class
+        },
         footer = {"", "Example: rollcall auth init && rollcall auth grant-service payments"})
 final class AuthCommand {
 
@@ -230,6 +237,25 @@ final class AuthCommand {
                 }
                 revoke(role, permission);
             }
+        }
+    }
+
+    @Command(
+            name = "grant-site",
+            description =
+                    "Creates the user site-NAME for another site that links to this one. It may only read the instances.",
+            footer = {"", "Example: rollcall auth grant-site east"})
+    static final class GrantSite extends Change implements Runnable {
+        @Parameters(paramLabel = "NAME", description = "name of the other site")
+        private String site = "";
+
+        @Override
+        public void run() {
+            String user = "site-" + parse("", () -> SiteDirectory.requireName(site));
+            addRole(user, List.of(prefix(Permission.Type.READ, InstanceRecord.INSTANCES)));
+            user(user, user);
+            lines.add("user " + user + " may read the instances; next: rollcall token create " + user);
+            report(JsonObject.of("user", user, "role", user));
         }
     }
 

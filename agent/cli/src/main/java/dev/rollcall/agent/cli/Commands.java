@@ -54,6 +54,8 @@ public final class Commands implements CommandRunner {
             DrainCommand.class,
             SetCommand.class,
             SplitCommand.class,
+            FailoverCommand.class,
+            SiteCommand.class,
             RunCommand.class,
             TemplateCommand.class,
             XdsCommand.class,
@@ -209,7 +211,9 @@ public final class Commands implements CommandRunner {
     }
 
     private static Duration duration(String text) {
-        Duration time = GoDuration.parse(text);
+        Duration time = text.matches("\\d{1,4}d")
+                ? Duration.ofDays(Long.parseLong(text.replace("d", "")))
+                : GoDuration.parse(text);
         if (time == null) {
             throw new CommandLine.TypeConversionException("'" + text + "' is not a time such as 500ms, 10s or 2m");
         }

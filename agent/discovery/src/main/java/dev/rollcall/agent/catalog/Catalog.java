@@ -12,7 +12,11 @@ import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.dns.DnsCatalog;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.InstancePages;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.SnapshotIndex;
@@ -27,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -85,7 +90,7 @@ public final class Catalog {
     private final Limits limits;
     private final Supplier<@Nullable String> memoryCheck;
     private final IndexStarter starter;
-    private final AtomicInteger queries = new AtomicInteger();
+    private final AtomicInteger queries;
     private final AtomicBoolean updating = new AtomicBoolean();
     private final LongAdder indexed = new LongAdder();
     private final LongAdder scanned = new LongAdder();
@@ -93,6 +98,10 @@ public final class Catalog {
     private final VoterClient voter;
     private final Forwarding forwarding;
     private final RemoteSearches searches;
+    /** The catalog of this site, if this one is of another. */
+    private final @Nullable Catalog parent;
+
+    private final Map<String, Catalog> ofSites = new ConcurrentHashMap<>();
     private @Nullable WorkerExecutor worker;
     private volatile @Nullable String limitReason;
     /** Memory that an index of the last queried snapshot takes, or would take. */
@@ -117,7 +126,25 @@ public final class Catalog {
             Supplier<@Nullable String> memoryCheck,
             Supplier<InstanceIndex> factory,
             VoterClient voter) {
-        this.scans = new Scans(vertx, table, limits.maxInstances() * INSTANCE_BYTES);
+        this(vertx, table, enabled, limits, memoryCheck, factory, voter, null);
+    }
+
+    private Catalog(
+            Vertx vertx,
+            EndpointTable table,
+            boolean enabled,
+            Limits limits,
+            Supplier<@Nullable String> memoryCheck,
+            Supplier<InstanceIndex> factory,
+            VoterClient voter,
+            @Nullable Catalog parent) {
+        this.parent = parent;
+        this.queries = parent == null ? new AtomicInteger() : parent.queries;
+        this.scans =
+                new Scans(vertx, table, limits.maxInstances() * INSTANCE_BYTES, parent == null ? null : parent.scans);
+        table.sites()
+                .onChange(() ->
+                        ofSites.keySet().retainAll(table.directory().links().keySet()));
         this.voter = voter;
         this.forwarding = new Forwarding(voter);
         this.searches = new RemoteSearches(new EventLoopExecutor(vertx), scans, voter);
@@ -148,6 +175,32 @@ public final class Catalog {
                 : table.versionOfAll().map(version -> new Selection(List.of(), version, false, true));
     }
 
+    /** Returns the catalog of a linked site, which has no index and asks no voter; this one for any other name. */
+    public Future<Catalog> site(String name) {
+        if (name.equals(SiteDirectory.ALL) && !table.directory().links().isEmpty()) {
+            return Future.failedFuture(
+                    new InvalidServiceException("a list of all services is of one site: name the site, or a service"));
+        }
+        if (!table.directory().links().containsKey(name)) {
+            return Future.succeededFuture(this);
+        }
+        return table.sites()
+                .table(name)
+                .map(copies -> ofSites.compute(
+                        name,
+                        (same, known) -> known != null && known.table == copies
+                                ? known
+                                : new Catalog(
+                                        vertx,
+                                        copies,
+                                        enabled,
+                                        limits,
+                                        () -> "no index",
+                                        IndexLoader::start,
+                                        voter,
+                                        this)));
+    }
+
     /** Returns the services that a request may read. The pages of a {@link Selection#paged} result are filtered when they are read. */
     public Future<Selection> all(ApiRequest request) {
         return all().compose(all -> all.readable(request));
@@ -161,7 +214,7 @@ public final class Catalog {
     /** Runs a query over all services, or lets a voter answer it if this agent does not hold them. */
     public void orVoter(ApiRequest request, Runnable query) {
         Throwable error = table.storeError();
-        if (isLocal() || (error != null && StoreErrors.isDenied(error))) {
+        if (isLocal() || parent != null || (error != null && StoreErrors.isDenied(error))) {
             query.run();
             return;
         }
@@ -189,12 +242,32 @@ public final class Catalog {
     /** Passes all services to a receiver, in one or more pages and on any thread. A service can continue on the next page. */
     public Future<Void> forEach(Consumer<List<ServiceView>> receiver) {
         return all().compose(all -> all.paged()
-                ? scans.forEach(stored -> true, receiver)
+                ? scanWithFailovers(receiver)
                 : run(deadline -> {
                             receiver.accept(all.services());
                             return true;
                         })
                         .mapEmpty());
+    }
+
+    /** A service without local instances is on no page, so the pages of the sites to which it can fail over follow. */
+    private Future<Void> scanWithFailovers(Consumer<List<ServiceView>> receiver) {
+        SiteDirectory sites = table.directory();
+        InstancePages pages = table.pages(stored -> true);
+        Future<Void> read = scans.forEach(pages, receiver);
+        for (String site : sites.links().keySet()) {
+            Predicate<ServiceRules> namesSite =
+                    rules -> sites.failoverOf(rules).to().contains(site);
+            Predicate<ServiceView> isUsed =
+                    view -> namesSite.test(pages.failovers().getOrDefault(view.name(), ServiceRules.NONE));
+            read = read.compose(previous -> namesSite.test(ServiceRules.NONE)
+                            || pages.failovers().values().stream().anyMatch(namesSite)
+                    ? site(site)
+                            .compose(other -> other.forEach(page ->
+                                    receiver.accept(page.stream().filter(isUsed).toList())))
+                    : Future.succeededFuture());
+        }
+        return read;
     }
 
     /** Finds the first matches among all instances. */

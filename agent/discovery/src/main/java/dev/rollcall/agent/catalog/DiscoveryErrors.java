@@ -60,7 +60,11 @@ public final class DiscoveryErrors {
      *
      * @throws RejectedException if the list is empty only because of the table's limit in bytes
      */
-    public static Lookup.Found requireListed(Lookup.Found found) {
+    public static Lookup.Found requireListed(Lookup.Found found, String site) {
+        if (found.isLeftOut() && !site.isEmpty()) {
+            throw new RejectedException(
+                    503, "the copies of the site " + site + " are not complete: see 'rollcall site list'");
+        }
         if (found.isLeftOut()) {
             String reason = "this agent has no memory for the instances of "
                     + found.view().name();

@@ -7,6 +7,8 @@ import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.EtcdException;
@@ -109,6 +111,9 @@ public final class RegistryCapacity {
     /** A suspect may return, and an agent takes each instance that it has not saved for a new one. */
     private boolean isAdmitted(String key) {
         String[] name = key.substring(INSTANCES.size()).split("/", 2);
+        if (key.startsWith(SiteDirectory.PREFIX) || ServiceRules.serviceOf(key) != null) {
+            return true;
+        }
         return name.length == 2
                 && (table.get().makesRoomFor(name[0])
                         || table.get().snapshot().service(name[0]).instances().stream()

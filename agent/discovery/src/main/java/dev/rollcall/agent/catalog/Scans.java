@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Reads all instances from the store, page by page. Each scan holds a page, so few run at a time. Thread-safe. */
 public final class Scans {
@@ -29,13 +30,17 @@ public final class Scans {
     private final Vertx vertx;
     private final EndpointTable table;
     private final long maxBytes;
+    /** Has the limit that the scans of all sites share. */
+    private final Scans turns;
+
     private final Queue<Waiting> waiting = new ArrayDeque<>();
     private long free;
 
     private record Waiting(Context caller, BooleanSupplier abandoned, Promise<Void> turn) {}
 
     /** @param maxBytes limit of the pages of all scans, and of the result of one */
-    Scans(Vertx vertx, EndpointTable table, long maxBytes) {
+    Scans(Vertx vertx, EndpointTable table, long maxBytes, @Nullable Scans ofThisSite) {
+        this.turns = ofThisSite == null ? this : ofThisSite;
         this.table = table;
         this.maxBytes = maxBytes;
         this.vertx = vertx;
@@ -69,10 +74,11 @@ public final class Scans {
      * @param candidates see {@link EndpointTable#pages}
      */
     Future<Void> forEach(Predicate<String> candidates, Consumer<List<ServiceView>> receiver) {
-        return run(() -> false, () -> {
-            Pages pages = new Pages(table.pages(candidates), ReadScope.OPEN);
-            return Future.future(read -> forEach(pages, receiver, read));
-        });
+        return forEach(table.pages(candidates), receiver);
+    }
+
+    Future<Void> forEach(InstancePages all, Consumer<List<ServiceView>> receiver) {
+        return run(() -> false, () -> Future.future(read -> forEach(new Pages(all, ReadScope.OPEN), receiver, read)));
     }
 
     private static void forEach(Pages pages, Consumer<List<ServiceView>> receiver, Promise<Void> read) {
@@ -102,14 +108,16 @@ public final class Scans {
      * @param abandoned whether its client is gone
      */
     private <T> Future<T> run(BooleanSupplier abandoned, Supplier<Future<T>> scan) {
-        return acquire(abandoned)
+        return turns.acquire(abandoned)
                 .compose(turn ->
-                        Future.succeededFuture().compose(start -> scan.get()).andThen(ended -> release()));
+                        Future.succeededFuture().compose(start -> scan.get()).andThen(ended -> turns.release()));
     }
 
     /** Whether scans wait for their turn, so that a stalled client has to be disconnected. */
-    public synchronized boolean isContended() {
-        return !waiting.isEmpty();
+    public boolean isContended() {
+        synchronized (turns) {
+            return !turns.waiting.isEmpty();
+        }
     }
 
     private synchronized Future<Void> acquire(BooleanSupplier abandoned) {

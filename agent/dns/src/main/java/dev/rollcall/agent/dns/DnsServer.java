@@ -100,18 +100,14 @@ public final class DnsServer {
      * Starts to resolve service names from an endpoint table and returns the resolver. Before that, queries for these
      * names get SERVFAIL.
      *
-     * @param datacenter queries for another one are answered too, with a warning
      * @param readable the services that the listeners show; null for all
      * @return the resolver of all services
      */
-    public DnsResolver serve(
-            Lookup lookup,
-            DnsCatalog catalog,
-            String datacenter,
-            @Nullable Function<String, Future<Boolean>> readable) {
-        zone.setDatacenterListener(new OtherDatacenters(datacenter));
+    public DnsResolver serve(Lookup lookup, DnsCatalog catalog, @Nullable Function<String, Future<Boolean>> readable) {
+
+        zone.setDatacenterListener(new OtherDatacenters(lookup.directory().own()));
         DnsResolver resolver = new DnsResolver(zone, lookup, catalog, config.ttlSeconds());
-        service.serve(readable == null ? resolver : resolver.restrictedTo(readable), datacenter);
+        service.serve(readable == null ? resolver : resolver.restrictedTo(readable), lookup::directory);
         return resolver;
     }
 

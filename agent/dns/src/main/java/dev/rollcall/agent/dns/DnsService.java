@@ -5,11 +5,13 @@ import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsResponse;
 import dev.rollcall.registry.dns.DnsZone;
+import dev.rollcall.registry.model.SiteDirectory;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Resolves DNS queries of all listeners, from the endpoint table or through the forwarder. Thread-safe. */
@@ -21,7 +23,7 @@ final class DnsService {
     private final @Nullable Forwarder forwarder;
     private final @Nullable Forwarder fallback;
     private final DnsMetrics metrics;
-    private volatile String datacenter = "";
+    private volatile Supplier<SiteDirectory> sites = () -> SiteDirectory.of("");
     private volatile @Nullable DnsResolver resolver;
 
     /** Receives the response to a query. */
@@ -46,8 +48,8 @@ final class DnsService {
     }
 
     /** Starts to resolve service names from an endpoint table. Before that, queries for these names fail. */
-    void serve(DnsResolver table, String ownDatacenter) {
-        datacenter = ownDatacenter;
+    void serve(DnsResolver table, Supplier<SiteDirectory> known) {
+        sites = known;
         resolver = table;
     }
 
@@ -59,7 +61,7 @@ final class DnsService {
      */
     void handle(DnsQuery query, int limit, ByteBuf out, ResponseHandler handler) {
         long startNanos = System.nanoTime();
-        if (fallback != null && isValid(query) && zone.isOfOtherCluster(query.name(), datacenter)) {
+        if (fallback != null && isValid(query) && zone.isOfOtherCluster(query.name(), sites.get())) {
             forward(fallback, query, null, limit, out, handler, startNanos);
             return;
         }

@@ -100,7 +100,10 @@ final class ServiceDirectory {
         Map<String, Protocol.Votes> votes = new HashMap<>();
         Map<String, String> names = new TreeMap<>();
         SubsetClusters subsets = new SubsetClusters(subsetBytes);
-        Consumer<ServiceView> count = view -> count(view, votes, names, subsets);
+        Consumer<ServiceView> count = view -> (view.failover().isEmpty()
+                        ? List.of(view)
+                        : view.failover().values())
+                .forEach(list -> count(list, votes, names, subsets));
         catalog.forEach(page -> page.forEach(count)).onComplete(read -> {
             if (read.succeeded() && !listeners.isEmpty()) {
                 replace(votes, names, subsets);

@@ -4,6 +4,7 @@ import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
@@ -16,7 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -58,6 +61,8 @@ public final class EndpointTable implements Lookup {
     private final Promise<Void> ready = Promise.promise();
     private final List<Waiter> waiters = new ArrayList<>();
     private final @Nullable SuspectProbes probes;
+    private final Sites sites;
+    private @Nullable Consumer<Set<String>> onChange;
     private volatile TableScope scope;
     private boolean expiryScheduled;
     private boolean closed;
@@ -108,11 +113,60 @@ public final class EndpointTable implements Lookup {
         this.omissions = new OmissionWatch(loop, model, () -> scope.relist());
         model.onApplied(new DeliberateDeletions(parts)::applied);
         this.takenAddresses = new TakenAddresses(parts);
+        this.sites = new Sites(this, parts, topics);
     }
 
     private @Nullable ServiceView heldView(String topic) {
         TableSnapshot snapshot = model.snapshot();
-        return topic.equals(UpdateNotifier.ALL) || snapshot.holds(topic) ? snapshot.service(topic) : null;
+        boolean held = topic.equals(UpdateNotifier.ALL) || snapshot.holds(topic);
+        return held && !sites.withholds(snapshot.view(topic)) ? snapshot.service(topic) : null;
+    }
+
+    @API(status = API.Status.INTERNAL)
+    public Sites sites() {
+        return sites;
+    }
+
+    @Override
+    @API(status = API.Status.INTERNAL)
+    public Lookup site(String name) {
+        return name.isEmpty() ? this : sites.lookup(name);
+    }
+
+    @Override
+    @API(status = API.Status.INTERNAL)
+    public SiteDirectory directory() {
+        return model.directory();
+    }
+
+    /**
+     * Makes this the table of another site, whose own links and rules of failover have no effect. Call it before {@link #start}.
+     *
+     * @param adapter gets the value of each record with its instance, and returns what the table holds
+     * @param listener receives the changed services on the table's loop, in the same task that has changed them
+     */
+    @API(status = API.Status.INTERNAL)
+    public void ofSite(String site, BiFunction<String, Instance, Instance> adapter, Consumer<Set<String>> listener) {
+        sites.close();
+        protection.site = site;
+        model.records.title = "site " + site;
+        model.records.adapter = adapter;
+        onChange = listener;
+    }
+
+    /** Changes the limit of a running table, on its loop. */
+    @API(status = API.Status.INTERNAL)
+    public void resize(long maxBytes) {
+        boolean shrinks = maxBytes < model.maxBytes();
+        model.setMaxBytes(maxBytes);
+        if (shrinks && heapBytes() > maxBytes) {
+            scope.relist();
+        }
+    }
+
+    /** Whether a service is not in memory, and the store can be expected to deliver it. */
+    boolean isLoading(String service) {
+        return !holds(service) && !scope.isAbsent(service) && storeError() == null;
     }
 
     /**
@@ -163,6 +217,7 @@ public final class EndpointTable implements Lookup {
         loop.run(() -> {
             closed = true;
             scope.close();
+            sites.close();
             omissions.close();
             takenAddresses.close();
             if (probes != null) {
@@ -185,17 +240,17 @@ public final class EndpointTable implements Lookup {
     public Future<Found> find(String service) {
         Future<Found> found = inspect(service);
         if (found.succeeded()) {
-            noteUse(service, found.result());
+            noteUse(found.result().view());
         } else {
-            found.onSuccess(loaded -> noteUse(service, loaded));
+            found.onSuccess(loaded -> noteUse(loaded.view()));
         }
         return found;
     }
 
     /** Names without instances do not count, because any number of them can be asked for. */
-    private void noteUse(String service, Found found) {
-        if (!found.view().instances().isEmpty()) {
-            uses.touch(service);
+    void noteUse(ServiceView view) {
+        if (view.exists()) {
+            uses.touch(view.name());
         }
     }
 
@@ -223,10 +278,10 @@ public final class EndpointTable implements Lookup {
         // A table of all services is incomplete for a moment before it holds single ones.
         if (snapshot.holdsAll() ? !snapshot.isIncomplete() || !scope.isOnDemand() : snapshot.holds(service)) {
             Found found = snapshot.find(service);
-            if (!snapshot.holdsAll() || !found.view().instances().isEmpty()) {
+            if (!snapshot.holdsAll() || found.view().exists()) {
                 scope.touch(service);
             }
-            return Future.succeededFuture(found);
+            return sites.withCopies(found);
         }
         if (firstLookups.incrementAndGet() > MAX_FIRST_LOOKUPS) {
             firstLookups.decrementAndGet();
@@ -234,7 +289,8 @@ public final class EndpointTable implements Lookup {
                     new NotLoadedException("further services", MAX_FIRST_LOOKUPS + " lookups wait for the store"));
         }
         return loop.call(() -> scope.load(service).map(loaded -> snapshot().find(service)))
-                .andThen(ended -> firstLookups.decrementAndGet());
+                .andThen(ended -> firstLookups.decrementAndGet())
+                .compose(sites::withCopies);
     }
 
     /**
@@ -254,7 +310,7 @@ public final class EndpointTable implements Lookup {
      */
     @API(status = API.Status.INTERNAL)
     public InstancePages pages(Predicate<String> candidates) {
-        return new InstancePages(loop.onCallersLoop(), store, candidates);
+        return new InstancePages(loop.onCallersLoop(), store, candidates, model.records.adapter);
     }
 
     /** See {@link TableSnapshot#holdsAll}. Thread-safe. */
@@ -339,11 +395,8 @@ public final class EndpointTable implements Lookup {
      */
     @Override
     public Subscription subscribe(String service, EndpointListener listener) {
-        // A view without instances is no sign that the name exists.
         return observe(service, (view, reset) -> {
-            if (!view.instances().isEmpty()) {
-                uses.touch(service);
-            }
+            noteUse(view);
             listener.changed(view, reset);
         });
     }
@@ -451,24 +504,32 @@ public final class EndpointTable implements Lookup {
      */
     public void restoreLosses(String service, Map<Instance, Long> lost) {
         loop.run(() -> {
-            if (!lost.isEmpty()
-                    && snapshot().holds(service)
-                    && snapshot().service(service).endpoints().isEmpty()) {
-                long nowMs = loop.monotonicMs();
-                Set<String> returned = snapshot().service(service).instances().stream()
-                        .filter(stored -> stored.status() != Status.STARTING)
-                        .map(Instance::id)
-                        .collect(Collectors.toSet());
-                lost.forEach((instance, ageMs) -> {
-                    if (!returned.contains(instance.id()) && model.makeRoomForLoss(instance)) {
-                        protection.lost(instance, nowMs - ageMs);
-                    }
-                });
-                protection.decide(service, 0, nowMs - Collections.min(lost.values()));
-                parts.events().protectionChanged();
-                followLosses();
+            if (snapshot().service(service).endpoints().isEmpty()) {
+                addLosses(service, lost);
             }
         });
+    }
+
+    /** Like {@link #restoreLosses}, on the table's loop, and also for a service with endpoints. */
+    @API(status = API.Status.INTERNAL)
+    public void addLosses(String service, Map<Instance, Long> lost) {
+        if (lost.isEmpty() || !snapshot().holds(service)) {
+            return;
+        }
+        long nowMs = loop.monotonicMs();
+        ServiceView view = snapshot().service(service);
+        Set<String> returned = view.instances().stream()
+                .filter(stored -> stored.status() != Status.STARTING)
+                .map(Instance::id)
+                .collect(Collectors.toSet());
+        lost.forEach((instance, ageMs) -> {
+            if (!returned.contains(instance.id()) && model.makeRoomForLoss(instance)) {
+                protection.lost(instance, nowMs - ageMs);
+            }
+        });
+        protection.decide(service, view.endpoints().size() - view.suspects(), nowMs - Collections.min(lost.values()));
+        parts.events().protectionChanged();
+        followLosses();
     }
 
     /** Handles new suspects, and checks once a second whether the time of a loss is over. */
@@ -490,10 +551,17 @@ public final class EndpointTable implements Lookup {
     }
 
     private boolean isUsed(String service) {
-        return topics.hasSubscribers(service) || model.isLookedUp(service);
+        // The clients of a whole site use what its importer holds.
+        return onChange != null || topics.hasSubscribers(service) || model.isLookedUp(service);
     }
 
-    private void publish(Set<String> services, boolean reset) {
+    void publish(Set<String> services, boolean reset) {
+        if (onChange != null) {
+            onChange.accept(services);
+        }
+        if (!ready.future().succeeded()) {
+            return;
+        }
         if (snapshot().holdsAll() && (reset || !services.isEmpty())) {
             topics.changedAny();
         }
@@ -503,9 +571,8 @@ public final class EndpointTable implements Lookup {
     private final class Events implements HeldServices.Events {
         @Override
         public void changed(Set<String> services, boolean reset) {
-            if (ready.future().succeeded()) {
-                publish(services, reset);
-            }
+            sites.review();
+            publish(services, reset);
             followLosses();
             omissions.changed();
             waiters.removeIf(waiter ->
@@ -514,9 +581,15 @@ public final class EndpointTable implements Lookup {
 
         @Override
         public void loaded() {
-            ready.tryComplete();
-            topics.changedAny();
-            topics.changed(topics.names(), true);
+            sites.review();
+            (ready().succeeded() ? ready() : sites.loaded()).onSuccess(copies -> {
+                ready.tryComplete();
+                topics.changedAny();
+                topics.changed(topics.names(), true);
+                if (onChange != null) {
+                    onChange.accept(snapshot().names());
+                }
+            });
         }
 
         @Override

@@ -68,7 +68,9 @@ final class FirstLookups {
 
     /** Whether the store is known to have no instance of a service. */
     boolean isAbsent(String service) {
-        boolean absent = watch != null && watch.lacks(service) && !held.isOutdated(loop.nanoTime());
+        // Under a default rule, a name that only another site has needs a view too.
+        boolean mayFailOver = table.model().directory().defaults().failover() != null;
+        boolean absent = !mayFailOver && watch != null && watch.lacks(service) && !held.isOutdated(loop.nanoTime());
         watchUsedMs = absent ? loop.monotonicMs() : watchUsedMs;
         return absent;
     }

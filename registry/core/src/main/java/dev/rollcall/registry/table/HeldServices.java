@@ -33,7 +33,7 @@ final class HeldServices implements Currency {
     private static final long CONFIRMED_MS = 4_000;
     /** Memory of a feed with its watch; estimated from its objects. */
     private static final int FEED_BYTES = 2_500;
-    /** No service has this name. Its feed shows the state of the store while no other is held. */
+    /** No service has this name. Its feed has the {@link SiteDirectory}, and shows the state of the store while no other is held. */
     static final String NONE = "";
 
     private final Table table;
@@ -134,7 +134,7 @@ final class HeldServices implements Currency {
 
     private boolean isEmpty(String name) {
         TableSnapshot snapshot = model.snapshot();
-        return snapshot.holds(name) && snapshot.view(name).instances().isEmpty();
+        return snapshot.holds(name) && !snapshot.view(name).exists();
     }
 
     /** Lists the services again of which records were left out. */

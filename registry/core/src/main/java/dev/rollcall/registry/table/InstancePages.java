@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.apiguardian.api.API;
 
@@ -30,6 +31,8 @@ public final class InstancePages {
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final Predicate<String> candidates;
+    private final BiFunction<String, Instance, Instance> adapter;
+    private final Map<String, ServiceRules> failovers = new HashMap<>();
     private String from = InstanceRecord.INSTANCES;
     private long revision;
 
@@ -38,7 +41,12 @@ public final class InstancePages {
 
     private boolean more = true;
 
-    InstancePages(EventLoopExecutor loop, KeyValue store, Predicate<String> candidates) {
+    InstancePages(
+            EventLoopExecutor loop,
+            KeyValue store,
+            Predicate<String> candidates,
+            BiFunction<String, Instance, Instance> adapter) {
+        this.adapter = adapter;
         this.loop = loop;
         this.store = store;
         this.candidates = candidates;
@@ -47,6 +55,11 @@ public final class InstancePages {
     /** Returns the range of the instance records from a key on. */
     static KeyValue.Range range(String from, int limit, boolean keysOnly, long revision) {
         return new KeyValue.Range(from, END, limit, keysOnly, revision, false);
+    }
+
+    /** Returns the rules of failover on the pages so far, by service. */
+    public Map<String, ServiceRules> failovers() {
+        return failovers;
     }
 
     public boolean hasNext() {
@@ -72,7 +85,11 @@ public final class InstancePages {
         for (Pair pair : pairs) {
             String ruled = ServiceRules.serviceOf(pair.key());
             if (ruled != null) {
-                lastRules = Map.of(ruled, ServiceRules.decode(pair.value()));
+                ServiceRules read = ServiceRules.decode(pair.value());
+                lastRules = Map.of(ruled, read);
+                if (read.failover() != null && failovers.size() < HeldServices.MAX_SERVICES) {
+                    failovers.put(ruled, ServiceRules.NONE.withFailover(read.failover(), ""));
+                }
                 rules.putAll(lastRules);
                 continue;
             }
@@ -80,7 +97,7 @@ public final class InstancePages {
                     candidates.test(pair.value()) ? InstanceRecord.decodeOrNull(pair.key(), pair.value()) : null;
             if (instance != null) {
                 services.computeIfAbsent(instance.service(), name -> new ArrayList<>())
-                        .add(instance);
+                        .add(adapter.apply(pair.value(), instance));
             }
         }
         List<ServiceView> views = new ArrayList<>();

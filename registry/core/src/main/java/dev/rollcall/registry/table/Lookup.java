@@ -1,6 +1,9 @@
 package dev.rollcall.registry.table;
 
+import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.model.Target;
 import io.vertx.core.Future;
+import java.util.Comparator;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
@@ -13,17 +16,51 @@ public interface Lookup {
      */
     Future<Found> find(String service);
 
+    /** Looks up the service of a target at its site, as do the other methods that take one. */
+    default Future<Found> find(Target target) {
+        return site(target.site()).find(target.service());
+    }
+
     /** See {@link EndpointTable#subscribe}. */
     Subscription subscribe(String service, EndpointListener listener);
+
+    default Subscription subscribe(Target target, EndpointListener listener) {
+        return site(target.site()).subscribe(target.service(), listener);
+    }
 
     /** Like {@link #find}, for an operator or the agent itself: it does not make this agent a consumer of the service. */
     default Future<Found> inspect(String service) {
         return find(service);
     }
 
+    default Future<Found> inspect(Target target) {
+        return site(target.site()).inspect(target.service());
+    }
+
     /** Like {@link #subscribe}, with the difference of {@link #inspect}. */
     default Subscription observe(String service, EndpointListener listener) {
         return subscribe(service, listener);
+    }
+
+    default Subscription observe(Target target, EndpointListener listener) {
+        return site(target.site()).observe(target.service(), listener);
+    }
+
+    /** Returns the lookup of a site, or of all; this one for the empty text. An unknown site has no instances. */
+    Lookup site(String name);
+
+    SiteDirectory directory();
+
+    /** Returns the lookup whose age a list of this one has: that of a lost site to which the service fails over, or this one. */
+    default Lookup oldestOf(ServiceView view) {
+        if (view.failover().isEmpty()) {
+            return this;
+        }
+        return view.failsOverTo().stream()
+                .map(this::site)
+                .filter(other -> other.isOutdated() && other.ageMs() > ageMs())
+                .max(Comparator.comparingLong(Lookup::ageMs))
+                .orElse(this);
     }
 
     /** Returns the version of the content; null before the first list. */
@@ -62,7 +99,7 @@ public interface Lookup {
     record Found(ServiceView view, Version version, boolean incomplete) implements Result {
         /** Whether the service has no endpoints here, but may have some in the store. */
         public boolean isLeftOut() {
-            return incomplete && view.endpoints().isEmpty();
+            return incomplete && view.routed().endpoints().isEmpty();
         }
     }
 

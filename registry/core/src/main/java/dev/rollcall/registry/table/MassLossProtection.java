@@ -49,6 +49,9 @@ final class MassLossProtection {
 
     private final Set<String> changed = new HashSet<>();
     private List<Instance> added = new ArrayList<>();
+    /** The other site whose instances these are, for the log; empty for this one. */
+    String site = "";
+
     private int losses;
     private long bytes;
 
@@ -134,7 +137,7 @@ final class MassLossProtection {
             }
             return;
         }
-        ServiceLosses lost = services.computeIfAbsent(instance.service(), ServiceLosses::new);
+        ServiceLosses lost = services.computeIfAbsent(instance.service(), name -> new ServiceLosses(name, site));
         Loss loss = new Loss(instance, nowMs);
         if (lost.byId.putIfAbsent(instance.id(), loss) == null) {
             losses++;

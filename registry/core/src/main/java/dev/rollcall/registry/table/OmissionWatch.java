@@ -49,13 +49,14 @@ final class OmissionWatch {
         TableSnapshot snapshot = model.snapshot();
         if (!snapshot.isIncomplete()) {
             watching = false;
-            LOG.info("endpoint table: complete again");
+            LOG.info("{}: complete again", model.title());
             return;
         }
         if (checks % CHECKS_BETWEEN_WARNINGS == 0) {
             LOG.warn(
-                    "endpoint table: incomplete, about {} instances are left out at the limit of {} bytes, among them"
+                    "{}: incomplete, about {} instances are left out at the limit of {} bytes, among them"
                             + " instances of {}: give this agent more memory, or remove instances, tags or metadata",
+                    model.title(),
                     snapshot.omittedInstances(),
                     model.maxBytes(),
                     snapshot.omissions().services().stream()

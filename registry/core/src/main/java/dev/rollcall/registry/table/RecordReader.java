@@ -7,6 +7,7 @@ import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,6 +19,11 @@ final class RecordReader {
     private static final int MAX_MESSAGE = 400;
 
     private final AtomicLong ignored = new AtomicLong();
+
+    /** Names the table in the log. Both fields are set before the table starts. */
+    String title = "endpoint table";
+    /** Gets the value of each valid record with its instance, and returns what the table holds. */
+    BiFunction<String, Instance, Instance> adapter = (value, instance) -> instance;
 
     /** Service name and instance id of a key. */
     record InstanceName(String service, String id) {
@@ -40,12 +46,13 @@ final class RecordReader {
     @Nullable
     Instance decode(Pair pair) {
         try {
-            return InstanceRecord.decode(pair.key(), pair.value());
+            return adapter.apply(pair.value(), InstanceRecord.decode(pair.key(), pair.value()));
         } catch (InvalidServiceException invalid) {
             ignored.incrementAndGet();
             String message = String.valueOf(invalid.getMessage());
             LOG.warn(
-                    "endpoint table: ignoring an instance: {}",
+                    "{}: ignoring an instance: {}",
+                    title,
                     message.length() > MAX_MESSAGE ? message.substring(0, MAX_MESSAGE) + "..." : message);
             return null;
         }
@@ -61,10 +68,7 @@ final class RecordReader {
 
     void ignoreRules(String service, String reason) {
         ignored.incrementAndGet();
-        LOG.warn(
-                "endpoint table: ignoring the rules of {}: {}; replace or end them with 'rollcall split'",
-                service,
-                reason);
+        LOG.warn("{}: ignoring the rules of {}: {}; replace or end them with 'rollcall split'", title, service, reason);
     }
 
     long ignored() {

@@ -25,6 +25,7 @@ final class ServiceLosses {
     int endpoints;
 
     private final String service;
+    private final String where;
     private int suspects;
     private int returned;
     private int removed;
@@ -88,7 +89,8 @@ final class ServiceLosses {
         }
     }
 
-    ServiceLosses(String service) {
+    ServiceLosses(String service, String site) {
+        this.where = site.isEmpty() ? "" : " (at the site " + site + ")";
         this.service = service;
     }
 
@@ -120,7 +122,7 @@ final class ServiceLosses {
         if (suspects == 0 && logged) {
             LOG.info(
                     "{}: protection has ended: {} instances are registered again, {} were removed",
-                    service,
+                    service + where,
                     returned,
                     removed);
         }
@@ -139,11 +141,11 @@ final class ServiceLosses {
         LOG.warn(
                 "{}: {} of {} instances lost their lease within {} s; keeping them as suspect for up to {}m;"
                         + " if they are really gone: rollcall services confirm {}",
-                service,
+                service + where,
                 suspects,
                 suspects + endpoints,
                 windowMs / 1_000,
                 MassLossProtection.SUSPECT_MS / 60_000,
-                service);
+                service + where);
     }
 }

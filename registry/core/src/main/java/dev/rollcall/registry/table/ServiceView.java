@@ -2,9 +2,14 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.SiteCopy;
+import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import org.apiguardian.api.API;
 
 /**
@@ -15,13 +20,21 @@ import org.apiguardian.api.API;
  * @param instances instances in any status, sorted by id
  * @param endpoints instances that may receive traffic, sorted by id, with the weights that the rules give them
  * @param suspects number of endpoints with status {@link Status#SUSPECT}
+ * @param failover empty unless the service fails over. Then it has a list with the endpoints of other sites for each tag of the
+ *     rule, and for the whole service under the empty text. The other components are always those of one site
  */
 @SuppressWarnings("InlineMeSuggester")
 public record ServiceView(
-        String name, long index, List<Instance> instances, List<Instance> endpoints, int suspects, ServiceRules rules) {
+        String name,
+        long index,
+        List<Instance> instances,
+        List<Instance> endpoints,
+        int suspects,
+        ServiceRules rules,
+        Map<String, ServiceView> failover) {
     /** Creates a view without rules. */
     public ServiceView(String name, long index, List<Instance> instances, List<Instance> endpoints, int suspects) {
-        this(name, index, instances, endpoints, suspects, ServiceRules.NONE);
+        this(name, index, instances, endpoints, suspects, ServiceRules.NONE, Map.of());
     }
 
     /**
@@ -45,7 +58,8 @@ public record ServiceView(
         for (Instance instance : instances) {
             suspects += instance.status() == Status.SUSPECT ? 1 : 0;
         }
-        return new ServiceView(name, index, List.copyOf(instances), rules.endpointsOf(instances), suspects, rules);
+        return new ServiceView(
+                name, index, List.copyOf(instances), rules.endpointsOf(instances), suspects, rules, Map.of());
     }
 
     /** Returns the view of some of the instances. The rules apply as if the others did not exist. */
@@ -53,15 +67,75 @@ public record ServiceView(
         return of(name, index, some, rules);
     }
 
-    /** Returns the subset and the port of a target; this object if the target is the whole service. */
+    /** Returns the subset and the port of a target; always the same object if the target is the whole service. */
     @API(status = API.Status.INTERNAL)
     public ServiceView select(Target target) {
-        return target.isWhole() ? this : with(target.select(instances));
+        boolean stays = !target.site().isEmpty()
+                || !target.zones().isEmpty()
+                || !target.meta().isEmpty();
+        ServiceView all = stays ? this : routed(target.tags());
+        return target.isWhole() ? all : all.with(target.select(all.instances));
+    }
+
+    /** Returns the list that the name of the service stands for, which includes other sites while it fails over. */
+    public ServiceView routed() {
+        return failover.getOrDefault("", this);
+    }
+
+    /** Returns the list from which these tags select. It includes other sites only if the rule names all of them. */
+    @API(status = API.Status.INTERNAL)
+    public ServiceView routed(List<String> tags) {
+        ServiceView widest = tags.isEmpty() ? routed() : this;
+        for (String tag : tags) {
+            ServiceView ofTag = failover.get(tag.toLowerCase(Locale.ROOT));
+            if (ofTag == null) {
+                return this;
+            }
+            widest = ofTag.instances.size() > widest.instances.size() ? ofTag : widest;
+        }
+        return widest;
+    }
+
+    /** Returns the other sites whose endpoints the service, or one of its subsets, uses now. */
+    public List<String> failsOverTo() {
+        return failover.values().stream()
+                .flatMap(list -> list.instances.stream())
+                .map(Instance::site)
+                .filter(site -> !site.isEmpty())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    /** Whether the name of the service stands for any instance. */
+    public boolean exists() {
+        return !instances.isEmpty() || !failover.isEmpty();
+    }
+
+    ServiceView withFailover(Map<String, ServiceView> lists) {
+        return new ServiceView(name, index, instances, endpoints, suspects, rules, lists);
+    }
+
+    /** Adds the instances of other sites, under another id if theirs is taken. The first split among the lists applies to all. */
+    ServiceView plus(List<ServiceView> others, long newIndex) {
+        Map<String, Instance> byId = new TreeMap<>();
+        instances.forEach(instance -> byId.put(instance.id(), instance));
+        Split split = rules.split();
+        for (ServiceView other : others) {
+            split = split.isEmpty() ? other.rules.split() : split;
+            for (Instance copy : other.instances) {
+                Instance added = copy;
+                while (byId.putIfAbsent(added.id(), added) != null) {
+                    added = SiteCopy.renamed(added);
+                }
+            }
+        }
+        return of(name, newIndex, List.copyOf(byId.values()), rules.withSplit(split, rules.user()));
     }
 
     /** Returns the name as the first instance that has one has registered it; otherwise the label, {@link #name}. */
     public String registeredName() {
-        for (Instance instance : instances) {
+        for (Instance instance : routed().instances) {
             if (!instance.registeredName().equals(name)) {
                 return instance.registeredName();
             }

@@ -64,7 +64,7 @@ final class ServiceViews {
         views = views.plus(view.name(), view);
         index = Math.max(index, view.index());
         empty.remove(view.name());
-        if (whole && view.instances().isEmpty()) {
+        if (whole && !view.exists()) {
             empty.add(view.name());
         }
         if (empty.size() > MAX_EMPTY_SERVICES) {

@@ -5,6 +5,7 @@ import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
@@ -86,7 +87,8 @@ final class TableFeed implements Currency {
         this.model = table.model();
         this.service = service;
         this.sink = sink;
-        this.prefix = InstanceRecord.INSTANCES + (service == null ? "" : service + "/");
+        String range = InstanceRecord.INSTANCES + (service == null ? "" : service + "/");
+        this.prefix = HeldServices.NONE.equals(service) ? SiteDirectory.PREFIX : range;
         this.continued = earlier.isConfirmed();
         this.staleAtNanos = earlier.currentNanos();
         this.noStaleListUntilNanos = loop.nanoTime();
@@ -176,7 +178,8 @@ final class TableFeed implements Currency {
                         applyStale(load, result.result(), askedNanos);
                     } else {
                         LOG.debug(
-                                "endpoint table: cannot list instances without a quorum: {}",
+                                "{}: cannot list instances without a quorum: {}",
+                                model.title(),
                                 String.valueOf(result.cause()));
                     }
                     if (service != null || result.failed()) {
@@ -252,14 +255,14 @@ final class TableFeed implements Currency {
         @Override
         public void lost(String reason) {
             if (service == null) {
-                LOG.info("endpoint table: listing all instances again after revision {}: {}", revision, reason);
+                LOG.info("{}: listing all instances again after revision {}: {}", model.title(), revision, reason);
             }
             sink.failed(new HistoryLostException(reason));
         }
 
         @Override
         public void failed(Throwable cause) {
-            LOG.debug("endpoint table: cannot follow the instances, trying again: {}", cause.toString());
+            LOG.debug("{}: cannot follow the instances, trying again: {}", model.title(), cause.toString());
             cancelLoad();
             sink.failed(cause);
         }

@@ -5,6 +5,7 @@ import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.table.RecordReader.InstanceName;
@@ -22,6 +23,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,13 +43,15 @@ final class TableModel {
 
     private final MassLossProtection protection;
     private final LossTracker losses;
-    private final RecordReader records = new RecordReader();
+    final RecordReader records = new RecordReader();
     private final ServiceViews views = new ServiceViews();
     private TableSpace space = new TableSpace();
     private volatile long maxBytes = HeapShares.ofThisProcess().libraryTableBytes();
     private volatile Usage usage = new Usage(0, 0, 0);
     private TableRules rules = new TableRules(maxBytes, records);
     private Consumer<List<Change>> onApplied = changes -> {};
+    private UnaryOperator<ServiceView> failover = UnaryOperator.identity();
+    private volatile SiteDirectory directory = SiteDirectory.of(SiteDirectory.DEFAULT_NAME);
     /** Null unless the table is nearly full. */
     private volatile BudgetShares.@Nullable Largest largest;
     /** Changed instances in the lists of single services that are being read. */
@@ -72,6 +76,24 @@ final class TableModel {
         onApplied = listener;
     }
 
+    /** Sets the function that adds {@link ServiceView#failover} to each new view, so that no list is empty in between. */
+    void failOverWith(UnaryOperator<ServiceView> completion) {
+        failover = completion;
+    }
+
+    /** Thread-safe. */
+    SiteDirectory directory() {
+        return directory;
+    }
+
+    void setDatacenter(String name) {
+        directory = SiteDirectory.of(name);
+    }
+
+    String title() {
+        return records.title;
+    }
+
     TableSnapshot snapshot() {
         return snapshot;
     }
@@ -83,7 +105,7 @@ final class TableModel {
 
     void setMaxBytes(long limit) {
         maxBytes = limit;
-        rules = new TableRules(limit, records);
+        rules = snapshot.revision() == 0 ? new TableRules(limit, records) : rules;
     }
 
     /** Thread-safe. */
@@ -172,6 +194,7 @@ final class TableModel {
         private final long knownGeneration = views.generation();
         private final TableRules listedRules = new TableRules(maxBytes, records);
         private TableSpace listedSpace = new TableSpace();
+        private SiteDirectory listedDirectory = SiteDirectory.of(directory.configured());
         private long changedBytes;
         private boolean cancelled;
 
@@ -212,6 +235,9 @@ final class TableModel {
 
         void add(Pair pair) {
             InstanceName name = InstanceName.of(pair.key());
+            if (name == null) {
+                listedDirectory = listedDirectory.with(pair.key(), pair.value());
+            }
             if (cancelled
                     || (service != null && (name == null || !name.service().equals(service)))) {
                 return;
@@ -291,6 +317,9 @@ final class TableModel {
      * @return names of the changed services
      */
     Set<String> replace(Load load, long revision, boolean wasConfirmed) {
+        if (load.service == null || load.service.equals(HeldServices.NONE)) {
+            directory = load.listedDirectory;
+        }
         if (load.service != null) {
             return replace(load.service, load, revision, wasConfirmed);
         }
@@ -326,7 +355,7 @@ final class TableModel {
         if (!load.stale && revision < load.knownRevision && views.generation() == load.knownGeneration) {
             Collection<ServiceView> others = views.byName().values();
             reset(revision);
-            others.forEach(view -> views.put(ServiceView.of(view.name(), revision, view.instances(), view.rules())));
+            others.forEach(view -> views.put(viewOf(view.name(), revision, view.instances())));
             publish(revision);
         }
         boolean known = views.has(name);
@@ -430,6 +459,7 @@ final class TableModel {
             Pair pair = change.pair();
             InstanceName name = InstanceName.of(pair.key());
             if (name == null) {
+                directory = directory.with(pair.key(), change.deleted() ? null : pair.value());
                 if (!change.deleted()) {
                     losses.otherKeyWritten(pair.key());
                 }
@@ -515,11 +545,29 @@ final class TableModel {
         return touched.services.isEmpty() ? Set.of() : update(snapshot.revision(), touched, Map.of());
     }
 
+    /** Gives these services a new index if their failover has changed, and returns their names. */
+    Set<String> applyFailover(Collection<String> names) {
+        Touched touched = new Touched();
+        for (String name : names) {
+            // A service without instances can have lost its view, and not its rules.
+            ServiceView view =
+                    views.has(name) ? snapshot.view(name) : ServiceView.of(name, 0, List.of(), rules.of(name));
+            if (snapshot.holds(name) && !failover.apply(view).failover().equals(view.failover())) {
+                touched.instancesOf(name);
+            }
+        }
+        return touched.services.isEmpty() ? Set.of() : update(snapshot.revision(), touched, Map.of());
+    }
+
+    private ServiceView viewOf(String name, long index, List<Instance> instances) {
+        return failover.apply(ServiceView.of(name, index, instances, rules.of(name)));
+    }
+
     private Set<String> update(long revision, Touched touched, Map<String, Long> indexes) {
         long minIndex = nextIndex();
         touched.services.forEach((name, instances) -> {
             long index = Math.max(indexes.getOrDefault(name, 0L), minIndex);
-            views.put(ServiceView.of(name, index, losses.withSuspects(name, instances), rules.of(name)));
+            views.put(viewOf(name, index, losses.withSuspects(name, instances)));
         });
         publish(Math.max(revision, views.holdsAll() ? 0 : snapshot.revision()));
         return touched.services.keySet();
@@ -543,8 +591,9 @@ final class TableModel {
         ServiceView before = snapshot.view(name);
         boolean known = views.has(name);
         long newIndex = Math.max(lastWrite, known ? before.index() : 0);
-        boolean sameContent =
-                before.instances().equals(instances) && before.rules().equals(rules.of(name));
+        boolean sameContent = before.instances().equals(instances)
+                && before.rules().equals(rules.of(name))
+                && failover.apply(before).failover().equals(before.failover());
         if (known && !sameContent && newIndex == before.index()) {
             // An instance was deleted while the watch was down. The revision of the deletion is unknown, but it is not
             // higher than that of this list.
@@ -553,13 +602,14 @@ final class TableModel {
         if (known ? !sameContent : !instances.isEmpty()) {
             newIndex = Math.max(newIndex, minIndex);
         }
-        views.put(ServiceView.of(name, newIndex, instances, rules.of(name)));
+        views.put(viewOf(name, newIndex, instances));
         return !sameContent || newIndex != before.index();
     }
 
     private void reset(long revision) {
         LOG.warn(
-                "endpoint table: store revision decreased from {} to {} (restored from a backup?), resetting all indexes",
+                "{}: store revision decreased from {} to {} (restored from a backup?), resetting all indexes",
+                title(),
                 snapshot.revision(),
                 revision);
         views.reset();

@@ -28,7 +28,7 @@ final class TableRules {
 
     /** Sets the rules of a service. Returns the services whose rules are left out to make space. */
     List<String> put(String service, ServiceRules rules) {
-        if (rules.split().isEmpty() && rules.problem().isEmpty()) {
+        if (rules.isEmpty()) {
             byService.remove(service);
             budget.remove(ServiceRules.key(service));
             return List.of();

@@ -204,7 +204,7 @@ final class TableScope {
                 if (listed.tryComplete()) {
                     saved.save(Set::of);
                     if (again) {
-                        LOG.info("endpoint table: holding all services again");
+                        LOG.info("{}: holding all services again", model.title());
                     }
                 }
                 if (notifyAll) {
@@ -250,7 +250,8 @@ final class TableScope {
 
     private void logPart() {
         LOG.info(
-                "endpoint table: the registry does not fit into {} bytes, holding only the services that are used",
+                "{}: the registry does not fit into {} bytes, holding only the services that are used",
+                model.title(),
                 model.maxBytes());
     }
 

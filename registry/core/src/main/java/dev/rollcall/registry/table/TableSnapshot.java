@@ -4,8 +4,10 @@ import java.lang.ref.SoftReference;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.apiguardian.api.API;
 import org.pcollections.TreePMap;
 
 /** Immutable content of the endpoint table at one revision. */
@@ -92,10 +94,17 @@ public final class TableSnapshot {
         return new Lookup.Found(service(name), version, isIncomplete(name));
     }
 
-    /** Returns the services that have instances, sorted by name. */
+    /** Returns the services that have instances or fail over, sorted by name. */
     public List<ServiceView> services() {
+        return views.values().stream().filter(ServiceView::exists).toList();
+    }
+
+    /** Returns the services that have a rule of failover of their own, or that fail over now. */
+    @API(status = API.Status.INTERNAL)
+    public List<ServiceView> withFailover() {
         return views.values().stream()
-                .filter(view -> !view.instances().isEmpty())
+                .filter(view ->
+                        view.rules().failover() != null || !view.failover().isEmpty())
                 .toList();
     }
 
@@ -122,6 +131,17 @@ public final class TableSnapshot {
     /** Returns an estimate of the number of missing instances; 0 only if the snapshot is complete. */
     public long omittedInstances() {
         return isIncomplete() ? Math.max(1, omissions.count()) : 0;
+    }
+
+    /** Returns the first services of which instances are missing. */
+    @API(status = API.Status.INTERNAL)
+    public List<String> incompleteServices() {
+        return List.copyOf(omissions.services());
+    }
+
+    /** Includes services that have lately lost their last instance. */
+    Set<String> names() {
+        return views.keySet();
     }
 
     Omissions omissions() {

@@ -64,9 +64,8 @@ public final class Targets {
      *
      * @param find {@link Lookup#find} or {@link Lookup#inspect}
      */
-    public static Future<Resolved> find(List<Target> candidates, Function<String, Future<Lookup.Found>> find) {
-        Future<Resolved> first =
-                find.apply(candidates.get(0).service()).map(found -> new Resolved(candidates.get(0), found));
+    public static Future<Resolved> find(List<Target> candidates, Function<Target, Future<Lookup.Found>> find) {
+        Future<Resolved> first = find.apply(candidates.get(0)).map(found -> new Resolved(candidates.get(0), found));
         if (candidates.size() == 1) {
             return first;
         }
@@ -83,7 +82,7 @@ public final class Targets {
     }
 
     private static boolean exists(Lookup.Found found) {
-        return !found.view().instances().isEmpty() || found.incomplete();
+        return found.view().exists() || found.incomplete();
     }
 
     /**
@@ -93,17 +92,20 @@ public final class Targets {
      * @throws LimitException if it has a subset that is not followed yet, and no memory is left for that
      */
     public Subscription subscribe(
-            List<Target> candidates, BiFunction<String, EndpointListener, Subscription> subscribe, Listener listener) {
+            List<Target> candidates, BiFunction<Target, EndpointListener, Subscription> subscribe, Listener listener) {
         Target first = candidates.get(0);
         if (candidates.size() == 1 && first.isWhole()) {
-            return subscribe.apply(first.service(), (view, reset) -> listener.changed(first, view, reset));
+            return subscribe.apply(first, (view, reset) -> listener.changed(first, view.select(first), reset));
         }
         Follower follower = new Follower(acquire(candidates), listener);
-        candidates.stream()
-                .map(Target::service)
-                .distinct()
-                .forEach(service -> follower.subscriptions.add(subscribe.apply(service, follower)));
+        for (Target list : candidates.stream().map(Targets::listOf).distinct().toList()) {
+            follower.subscriptions.add(subscribe.apply(list, (view, reset) -> follower.changed(list, view, reset)));
+        }
         return follower;
+    }
+
+    private static Target listOf(Target target) {
+        return Target.of(target.service()).at(target.site());
     }
 
     /** Returns the estimated memory of the targets that are followed. */
@@ -167,9 +169,9 @@ public final class Targets {
     }
 
     /** One subscriber with the services of its candidates. Confined to the event loop that has subscribed. */
-    private final class Follower implements EndpointListener, Subscription {
+    private final class Follower implements Subscription {
         final List<Subscription> subscriptions = new ArrayList<>();
-        private final Map<String, ServiceView> services = new HashMap<>();
+        private final Map<Target, ServiceView> services = new HashMap<>();
         private final List<Subset> candidates;
         private final Listener listener;
         private Subset chosen;
@@ -181,14 +183,13 @@ public final class Targets {
             this.chosen = candidates.get(0);
         }
 
-        @Override
-        public void changed(ServiceView whole, boolean reset) {
-            services.put(whole.name(), whole);
+        void changed(Target list, ServiceView whole, boolean reset) {
+            services.put(list, whole);
             Subset next = choose();
             if (next == null) {
                 return;
             }
-            ServiceView view = select(next, Objects.requireNonNull(services.get(next.target.service())));
+            ServiceView view = select(next, Objects.requireNonNull(services.get(listOf(next.target))));
             ServiceView before = last;
             boolean restarts =
                     before == null || next != chosen || (reset && whole.name().equals(view.name()));
@@ -208,8 +209,8 @@ public final class Targets {
         /** Returns null until the deciding lists have arrived. Without any instances, the last choice stays. */
         private @Nullable Subset choose() {
             for (Subset candidate : candidates) {
-                ServiceView view = services.get(candidate.target.service());
-                if (view == null || !view.instances().isEmpty()) {
+                ServiceView view = services.get(listOf(candidate.target));
+                if (view == null || view.exists()) {
                     return view == null ? null : candidate;
                 }
             }

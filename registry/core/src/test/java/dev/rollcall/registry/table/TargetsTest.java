@@ -27,8 +27,8 @@ class TargetsTest {
         return targets.subscribe(
                 Target.candidates(text),
                 (service, listener) -> {
-                    listeners.put(service, listener);
-                    return () -> listeners.remove(service);
+                    listeners.put(service.toString(), listener);
+                    return () -> listeners.remove(service.toString());
                 },
                 (target, view, reset) ->
                         events.add(view.endpoints().stream().map(Instance::id).collect(Collectors.joining())));
@@ -76,7 +76,7 @@ class TargetsTest {
 
     @Test
     void heldServiceIsFoundWhileOtherNamesCannotBeLoaded() {
-        Function<String, Future<Lookup.Found>> find = name -> name.equals("db")
+        Function<Target, Future<Lookup.Found>> find = name -> name.service().equals("db")
                 ? Future.succeededFuture(new Lookup.Found(view("db", "a", "b"), new Lookup.Version(0, 1, 1), false))
                 : Future.failedFuture(new Lookup.NotLoadedException());
         assertEquals(

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.model;
 
+import dev.rollcall.net.Authority;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
@@ -17,6 +18,8 @@ final class AttributesJson {
     static JsonObject show(ServiceAttributes attributes, JsonObject json) {
         putText(json, "name", attributes.name());
         putText(json, "registeredId", attributes.id());
+        putText(json, "site", attributes.site());
+        putText(json, "wanAddress", attributes.wanAddress());
         return attributes.ports().isEmpty() ? json : json.put("ports", InstanceRecord.json(attributes.ports()));
     }
 
@@ -54,9 +57,23 @@ final class AttributesJson {
         if (!attributes.consulExtension().isEmpty()) {
             json.mergeIn(new JsonObject(attributes.consulExtension()));
         }
+        if (!attributes.wanAddress().equals(taggedWanAddress(json))) {
+            putText(json, "wanAddress", attributes.wanAddress());
+        }
         // A registration through Consul's API has the list "ports", also one by 0.2.0.
         boolean listed = attributes.ports().equals(NamedPorts.usable(json.getValue("ports")));
         return listed ? json : json.put("namedPorts", InstanceRecord.json(attributes.ports()));
+    }
+
+    /** Returns the address that a client of Consul has tagged as {@code wan}; empty if there is none. */
+    private static String taggedWanAddress(JsonObject consul) {
+        if (consul.getValue("taggedAddresses") instanceof JsonObject tagged
+                && tagged.getValue("wan") instanceof JsonObject wan
+                && wan.getValue("Address") instanceof String host) {
+            int port = wan.getValue("Port") instanceof Integer number ? number : 0;
+            return SiteCopy.usable(port == 0 ? host : new Authority(host, port).toString());
+        }
+        return "";
     }
 
     static String consulText(ServiceAttributes attributes) {
@@ -73,7 +90,9 @@ final class AttributesJson {
         int passing = (int) weights.number("Passing", 1, 0, Integer.MAX_VALUE);
         int warning = (int) weights.number("Warning", passing, 0, Integer.MAX_VALUE);
         Object ports = consul.containsKey("namedPorts") ? consul.remove("namedPorts") : consul.getValue("ports");
+        String wan = consul.remove("wanAddress") instanceof String given ? SiteCopy.usable(given) : "";
         return attributes
+                .withWanAddress(wan.isEmpty() ? taggedWanAddress(consul) : wan)
                 .withPorts(attributes.ports().isEmpty() ? NamedPorts.usable(ports) : attributes.ports())
                 .withNames(
                         consul.remove("name") instanceof String name ? name : "",

@@ -99,7 +99,9 @@ public final class Footprint {
     }
 
     private static long unshared(ServiceAttributes attributes) {
-        return of(attributes.ports().keySet(), Map.of()) + of(attributes.checkTags(), Map.of());
+        return of(attributes.ports().keySet(), Map.of())
+                + of(attributes.checkTags(), Map.of())
+                + of(attributes.wanAddress());
     }
 
     private static long of(InstanceUsers users) {

@@ -81,7 +81,11 @@ public record Instance(
 
     /** Returns a builder with the values of this instance. */
     public Builder toBuilder() {
-        return builder(service, id, agent)
+        return toBuilder(id);
+    }
+
+    Builder toBuilder(String newId) {
+        return builder(service, newId, agent)
                 .address(address, port)
                 .status(status)
                 .zone(zone)
@@ -106,6 +110,11 @@ public record Instance(
     /** Returns the ports that have names, which are in lower case. {@link #port} is the default. */
     public Map<String, Integer> ports() {
         return details.attributes().ports();
+    }
+
+    /** Returns the site that the instance is a copy from; empty for an instance of this site. */
+    public String site() {
+        return details.attributes().site();
     }
 
     /** Whether the instance has a tag. As in DNS, upper and lower case are the same. */

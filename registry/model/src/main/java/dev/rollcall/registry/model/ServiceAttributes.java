@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param consulExtension a JSON object that only the adapter for Consul's API reads; empty for none
  * @param ports by their names, which become lower case, in the given order
  * @param checkTags the tags that checks decide, whether the instance has them or not. A definition takes them from its checks
+ * @param wanAddress {@code HOST} or {@code HOST:PORT} at which other sites reach the instance; empty for its own address
+ * @param site see {@link Instance#site}
  */
 public record ServiceAttributes(
         String name,
@@ -25,8 +27,11 @@ public record ServiceAttributes(
         boolean addressInherited,
         String consulExtension,
         Map<String, Integer> ports,
-        List<String> checkTags) {
-    public static final ServiceAttributes NONE = new ServiceAttributes("", "", null, false, "", Map.of(), List.of());
+        List<String> checkTags,
+        String wanAddress,
+        String site) {
+    public static final ServiceAttributes NONE =
+            new ServiceAttributes("", "", null, false, "", Map.of(), List.of(), "", "");
 
     public ServiceAttributes {
         ports = NamedPorts.copyOf(ports);
@@ -34,27 +39,41 @@ public record ServiceAttributes(
     }
 
     public ServiceAttributes withNames(String newName, String newId) {
-        return new ServiceAttributes(newName, newId, weights, addressInherited, consulExtension, ports, checkTags);
+        return new ServiceAttributes(
+                newName, newId, weights, addressInherited, consulExtension, ports, checkTags, wanAddress, site);
     }
 
     public ServiceAttributes withWeights(@Nullable StatusWeights newWeights) {
-        return new ServiceAttributes(name, id, newWeights, addressInherited, consulExtension, ports, checkTags);
+        return new ServiceAttributes(
+                name, id, newWeights, addressInherited, consulExtension, ports, checkTags, wanAddress, site);
     }
 
     public ServiceAttributes withAddressInherited(boolean inherited) {
-        return new ServiceAttributes(name, id, weights, inherited, consulExtension, ports, checkTags);
+        return new ServiceAttributes(name, id, weights, inherited, consulExtension, ports, checkTags, wanAddress, site);
     }
 
     public ServiceAttributes withConsulExtension(String json) {
-        return new ServiceAttributes(name, id, weights, addressInherited, json, ports, checkTags);
+        return new ServiceAttributes(name, id, weights, addressInherited, json, ports, checkTags, wanAddress, site);
     }
 
     public ServiceAttributes withPorts(Map<String, Integer> newPorts) {
-        return new ServiceAttributes(name, id, weights, addressInherited, consulExtension, newPorts, checkTags);
+        return new ServiceAttributes(
+                name, id, weights, addressInherited, consulExtension, newPorts, checkTags, wanAddress, site);
+    }
+
+    public ServiceAttributes withWanAddress(String address) {
+        return new ServiceAttributes(
+                name, id, weights, addressInherited, consulExtension, ports, checkTags, address, site);
+    }
+
+    ServiceAttributes withSite(String from) {
+        return new ServiceAttributes(
+                name, id, weights, addressInherited, consulExtension, ports, checkTags, wanAddress, from);
     }
 
     ServiceAttributes withCheckTags(List<String> tags) {
-        return new ServiceAttributes(name, id, weights, addressInherited, consulExtension, ports, tags);
+        return new ServiceAttributes(
+                name, id, weights, addressInherited, consulExtension, ports, tags, wanAddress, site);
     }
 
     /** Returns all texts, for limits and estimates of memory. */

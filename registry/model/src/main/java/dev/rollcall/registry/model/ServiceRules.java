@@ -2,20 +2,22 @@ package dev.rollcall.registry.model;
 
 import io.vertx.core.json.JsonObject;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What operators have decided about the traffic of one service. Its key lies among those of the instances, so it has their
  * permission and arrives through their watch. Later versions add components, so start from {@link #NONE}.
  *
+ * @param failover null if the default rule of the site applies
  * @param user the user of the last change; empty without authentication
  * @param problem why the stored rules are ignored; empty if they apply
  */
-public record ServiceRules(Split split, String user, String problem) {
-    public static final ServiceRules NONE = new ServiceRules(Split.NONE, "", "");
+public record ServiceRules(Split split, @Nullable Failover failover, String user, String problem) {
+    public static final ServiceRules NONE = new ServiceRules(Split.NONE, null, "", "");
 
     /** Takes the place of the id in the key. No instance has this id, and it sorts before all of them. */
-    private static final String ID = ".rules";
+    public static final String ID = ".rules";
 
     private static final int MAX_CHARACTERS = 32 << 10;
     private static final int OBJECT_BYTES = 300;
@@ -40,19 +42,32 @@ public record ServiceRules(Split split, String user, String problem) {
                 throw new InvalidServiceException("the record has more than " + MAX_CHARACTERS + " characters");
             }
             JsonReader json = new JsonReader(JsonReader.parseObject("the record", value)).require("split");
-            return NONE.withSplit(Split.decode(json.object("split")), json.text("user"));
+            Failover failover = json.has("failover") ? Failover.decode(json.child("failover")) : null;
+            return new ServiceRules(Split.decode(json.object("split")), failover, json.text("user"), "");
         } catch (InvalidServiceException invalid) {
-            return new ServiceRules(Split.NONE, "", String.valueOf(invalid.getMessage()));
+            return new ServiceRules(Split.NONE, null, "", String.valueOf(invalid.getMessage()));
         }
     }
 
     public JsonObject encode() {
         JsonObject json = JsonObject.of("split", split.encode());
+        if (failover != null) {
+            json.put("failover", failover.encode());
+        }
         return user.isEmpty() ? json : json.put("user", user);
     }
 
     public ServiceRules withSplit(Split newSplit, String byUser) {
-        return new ServiceRules(newSplit, byUser, "");
+        return new ServiceRules(newSplit, failover, byUser, "");
+    }
+
+    public ServiceRules withFailover(@Nullable Failover rule, String byUser) {
+        return new ServiceRules(split, rule, byUser, "");
+    }
+
+    /** Whether there is neither a rule nor a problem to keep. */
+    public boolean isEmpty() {
+        return split.isEmpty() && failover == null && problem.isEmpty();
     }
 
     /** Returns the instances that get traffic, in their order. {@link Instance#effectiveWeight} of each includes the split. */
@@ -62,8 +77,12 @@ public record ServiceRules(Split split, String user, String problem) {
 
     /** Returns an estimate of the memory in a table. */
     public long heapBytes() {
+        long parts = split.percents().size();
+        if (failover != null) {
+            parts += 1L + failover.to().size() + failover.tags().size();
+        }
         return OBJECT_BYTES
-                + (long) PART_BYTES * split.percents().size()
-                + Footprint.of(split.toString(), user, problem);
+                + PART_BYTES * parts
+                + Footprint.of(split.toString(), Objects.toString(failover, ""), user, problem);
     }
 }

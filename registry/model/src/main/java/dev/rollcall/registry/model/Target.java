@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,9 +19,10 @@ import java.util.stream.Stream;
 import org.apiguardian.api.API;
 
 /**
- * What a client asks for: a service, and optionally a subset of its instances and the name of a port.
+ * What a client asks for: a service, and optionally a subset of its instances, the name of a port and a site.
  *
- * <p>Its text is {@code [TAG.]...SERVICE[:PORT][?tag=..&zone=..&meta=KEY=VALUE&port=..]}. A registered name can look the same, so
+ * <p>Its text is {@code [TAG.]...SERVICE[@SITE][:PORT][?tag=..&zone=..&meta=KEY=VALUE&port=..&site=..]}. Where a host
+ * name is required, {@code .service.SITE} stands for {@code @SITE}. A registered name can look the same, so
  * a text has several {@link #candidates}.
  *
  * @param service the label
@@ -28,10 +30,12 @@ import org.apiguardian.api.API;
  * @param zones an instance has to be in one of them, if there are any
  * @param meta an instance needs all of them: {@code KEY=VALUE}, or a key with any value
  * @param port the name of a port; empty for the default port
+ * @param site empty for this site, and for those that its rule of failover adds
  */
 @API(status = API.Status.INTERNAL)
-public record Target(String service, List<String> tags, List<String> zones, List<String> meta, String port) {
-    public static final List<String> PARAMETERS = List.of("tag", "zone", "meta", "port");
+public record Target(
+        String service, List<String> tags, List<String> zones, List<String> meta, String port, String site) {
+    public static final List<String> PARAMETERS = List.of("tag", "zone", "meta", "port", "site");
 
     /** Each tag in front of a name is one more service to look up. */
     public static final int MAX_LEADING_TAGS = 4;
@@ -40,6 +44,9 @@ public record Target(String service, List<String> tags, List<String> zones, List
     private static final Pattern HTTP2_PORT = Pattern.compile("(grpc|http2|h2c)(-.*)?");
     private static final Pattern QUERY = Pattern.compile("\\?\\w+=");
     private static final Pattern PORT = Pattern.compile(":([A-Za-z][\\w-]*)$");
+
+    private static final Pattern SITE = Pattern.compile("(?i)(?:@|\\.service\\.)([a-z0-9-]{1,63})(:[\\w-]+)?$");
+    private static final Pattern SUBSET_FIELD = Pattern.compile("(?i)tag|meta|zone");
 
     public Target {
         if (tags.size() + zones.size() + meta.size() > MAX_CONDITIONS) {
@@ -50,6 +57,21 @@ public record Target(String service, List<String> tags, List<String> zones, List
         zones = List.copyOf(zones);
         meta = List.copyOf(meta);
         port = port.toLowerCase(Locale.ROOT);
+        site = site.toLowerCase(Locale.ROOT);
+    }
+
+    public Target(String service, List<String> tags, List<String> zones, List<String> meta, String port) {
+        this(service, tags, zones, meta, port, "");
+    }
+
+    /** Returns the same target at a site. */
+    public Target at(String name) {
+        return new Target(service, tags, zones, meta, port, only("sites", site, List.of(name)));
+    }
+
+    /** Whether a filter expression may select a subset, which must not fail over. */
+    public static boolean selectsSubset(String filter) {
+        return !filter.isEmpty() && SUBSET_FIELD.matcher(filter).find();
     }
 
     /** Returns the target for all instances of a service, by its registered name or its label. */
@@ -75,12 +97,25 @@ public record Target(String service, List<String> tags, List<String> zones, List
                     .forEach(one -> candidates.add(one.with(name -> parameters.getOrDefault(name, List.of()))));
             return List.copyOf(candidates);
         }
+        Matcher site = SITE.matcher(text);
+        if (site.find() && site.start() > 0) {
+            String rest = text.substring(0, site.start()) + Objects.toString(site.group(2), "");
+            candidates.add(of(rest).at(site.group(1)));
+            subsets(rest).forEach(one -> candidates.add(one.at(site.group(1))));
+        } else {
+            candidates.addAll(subsets(text));
+        }
+        return List.copyOf(candidates);
+    }
+
+    private static List<Target> subsets(String text) {
+        List<Target> candidates = new ArrayList<>();
         Matcher port = PORT.matcher(text);
         addTagged(candidates, text, "", 1);
         if (port.find() && port.start() > 0) {
             addTagged(candidates, text.substring(0, port.start()), port.group(1), 0);
         }
-        return List.copyOf(candidates);
+        return candidates;
     }
 
     private static void addTagged(List<Target> candidates, String name, String port, int minTags) {
@@ -105,20 +140,25 @@ public record Target(String service, List<String> tags, List<String> zones, List
      * Adds conditions.
      *
      * @param values returns the values of each of the {@link #PARAMETERS}
-     * @throws InvalidServiceException if there are too many, or two ports
+     * @throws InvalidServiceException if there are too many, or two ports or sites
      */
     public Target with(Function<String, List<String>> values) {
-        String chosen = port;
-        for (String name : values.apply("port")) {
-            check(chosen.isEmpty() || chosen.equalsIgnoreCase(name), "the target names two ports: choose one");
-            chosen = name;
-        }
         return new Target(
                 service,
                 both(tags, values.apply("tag")),
                 both(zones, values.apply("zone")),
                 both(meta, values.apply("meta")),
-                chosen);
+                only("ports", port, values.apply("port")),
+                only("sites", site, values.apply("site")));
+    }
+
+    private static String only(String what, String first, List<String> others) {
+        String chosen = first;
+        for (String name : others) {
+            check(chosen.isEmpty() || chosen.equalsIgnoreCase(name), "the target names two %s: choose one", what);
+            chosen = name;
+        }
+        return chosen;
     }
 
     private static List<String> both(List<String> first, List<String> second) {
@@ -132,7 +172,7 @@ public record Target(String service, List<String> tags, List<String> zones, List
         return HTTP2_PORT.matcher(port).matches();
     }
 
-    /** Whether it stands for all instances, at their default port. */
+    /** Whether it stands for all instances of its site, at their default port. */
     public boolean isWhole() {
         return tags.isEmpty() && zones.isEmpty() && meta.isEmpty() && port.isEmpty();
     }
@@ -166,7 +206,7 @@ public record Target(String service, List<String> tags, List<String> zones, List
     /** Returns the label with all conditions as parameters. Different targets have different texts. */
     @Override
     public String toString() {
-        if (isWhole()) {
+        if (isWhole() && site.isEmpty()) {
             return service;
         }
         QueryStringEncoder text = new QueryStringEncoder(service);
@@ -175,6 +215,9 @@ public record Target(String service, List<String> tags, List<String> zones, List
         meta.forEach(pair -> text.addParam("meta", pair));
         if (!port.isEmpty()) {
             text.addParam("port", port);
+        }
+        if (!site.isEmpty()) {
+            text.addParam("site", site);
         }
         return text.toString();
     }

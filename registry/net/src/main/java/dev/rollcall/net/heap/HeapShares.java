@@ -136,6 +136,11 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
         return Math.max(MIB, Math.min(share, (heapBytes - BASE_BYTES) / 2));
     }
 
+    /** The copies of all other sites. An agent that imports sites holds their instances once more. */
+    public long siteBytes() {
+        return heapBytes / 12;
+    }
+
     /** An encoded event that is kept for further event streams. */
     public long sharedEventBytes() {
         return heapBytes / 128;

@@ -15,13 +15,13 @@ public final class TargetText {
             "the agent is older than 0.3.0: it finds registered names, but no subsets or named ports";
 
     /** Dots alone do not match, because they would change the path of a request. */
-    private static final Pattern SEPARATOR = Pattern.compile("[^.][.:?]");
+    private static final Pattern SEPARATOR = Pattern.compile("[^.][.:?@]");
 
     private static final Pattern PARAMETERS = Pattern.compile("\\?\\w+=\\P{Cc}*");
 
     private TargetText() {}
 
-    /** Whether a text can mean a subset or a port. */
+    /** Whether a text can mean a subset, a port or a site. */
     public static boolean maySelect(String text) {
         return SEPARATOR.matcher(text).find();
     }

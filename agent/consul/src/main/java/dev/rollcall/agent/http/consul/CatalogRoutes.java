@@ -18,10 +18,10 @@ import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
-import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
@@ -48,7 +48,7 @@ record CatalogRoutes(
         Lookup lookup,
         Catalog catalog,
         CatalogViews views,
-        NodeList nodes,
+        @Nullable NodeList nodes,
         TableQueries queries,
         AgentInfo agent,
         NodeRoutes byNode,
@@ -60,24 +60,19 @@ record CatalogRoutes(
     private static final Elements<ServiceEntry> CATALOG = new Elements<>(Schema.CATALOG, ServiceEntry::catalogJson);
 
     void datacenters(RoutingContext context) {
-        ConsulResponse.json(context, new JsonArray().add(agent.datacenter()));
+        ConsulResponse.json(context, new JsonArray(lookup.directory().names()));
     }
 
-    /** Returns the handler of a query over all services; see {@link Catalog#orVoter}. */
-    Handler<RoutingContext> ofAll(Handler<RoutingContext> handler) {
-        return context -> {
-            CommonParameters.requireDatacenter(context, agent.datacenter());
-            catalog.orVoter(ApiRequest.of(context), () -> handler.handle(context));
-        };
+    /** Returns the same routes for another site, or for all. */
+    CatalogRoutes of(String site, Catalog ofSite) {
+        TableQueries ofQueries = queries.of(site, ofSite);
+        CatalogViews ofViews = new CatalogViews(ofSite, null, agent);
+        NodeRoutes ofNodes = new NodeRoutes(ofSite, ofViews, ofQueries, byNode.definitions());
+        return new CatalogRoutes(
+                lookup.site(site), ofSite, ofViews, null, ofQueries, agent, ofNodes, new ServiceTags());
     }
 
-    /** Returns the handler of a query of one service. The service {@code consul} needs the list of all nodes. */
-    Handler<RoutingContext> ofOne(Handler<RoutingContext> handler) {
-        Handler<RoutingContext> ofServers = ofAll(handler);
-        return context -> (isOfServers(context) ? ofServers : handler).handle(context);
-    }
-
-    private static boolean isOfServers(RoutingContext context) {
+    static boolean isOfServers(RoutingContext context) {
         return context.pathParam("name").equalsIgnoreCase(Nodes.SERVICE);
     }
 
@@ -91,8 +86,8 @@ record CatalogRoutes(
             queries.await(context, views.topic(context), view -> sendMatching(context, view));
             return;
         }
-        Future<Boolean> hasServers = agent.server().getAsBoolean()
-                ? Future.succeededFuture(true)
+        Future<Boolean> hasServers = nodes == null || agent.server().getAsBoolean()
+                ? Future.succeededFuture(nodes != null)
                 : nodes.servers().map(servers -> !servers.isEmpty());
         Topic<Selection> topic = new Topic<>(
                 () -> catalog.all(ApiRequest.of(context)),
@@ -114,7 +109,10 @@ record CatalogRoutes(
         boolean missing = withServers
                 && all.services().stream().noneMatch(view -> view.name().equals(Nodes.SERVICE));
         Map<String, SortedSet<String>> servers = missing ? Map.of(Nodes.SERVICE, new TreeSet<>()) : Map.of();
-        return Stream.concat(Stream.of(servers), all.services().stream().map(view -> ServiceTags.of(view.instances())))
+        return Stream.concat(
+                        Stream.of(servers),
+                        all.services().stream()
+                                .map(view -> ServiceTags.of(view.routed().instances())))
                 .flatMap(names -> names.entrySet().stream());
     }
 
@@ -213,7 +211,7 @@ record CatalogRoutes(
         }
         TableQueries.checkFilter(context, elements);
         queries.await(context, Topic.service(context, lookup, Labels.of(context.pathParam("name"))), found -> {
-            ServiceView view = found.view();
+            ServiceView view = mayFailOver(context) ? found.view().routed(tagsOf(context)) : found.view();
             byNode.definitions().read(context, elements.equals(CATALOG) ? List.of() : List.of(view), read -> {
                 Supplier<Stream<T>> entries =
                         () -> content.apply(nearFirst(context, view).map(entry -> entry.with(read)));
@@ -229,6 +227,18 @@ record CatalogRoutes(
         });
     }
 
+    private static boolean mayFailOver(RoutingContext context) {
+        return CommonParameters.site(context).isEmpty()
+                && !context.request().params().contains("node-meta")
+                && !Target.selectsSubset(context.request().getParam("filter", ""));
+    }
+
+    private static List<String> tagsOf(RoutingContext context) {
+        return context.request().params().getAll("tag").stream()
+                .filter(tag -> !tag.isEmpty())
+                .toList();
+    }
+
     /** There are no network coordinates, so {@code near} only moves the instances of its node to the front. */
     private Stream<ServiceEntry> nearFirst(RoutingContext context, ServiceView view) {
         String near = context.request().getParam("near", "");
@@ -242,9 +252,7 @@ record CatalogRoutes(
 
     /** Selects instances that have all tags of the request, in any case. */
     private static Predicate<ServiceEntry> tags(RoutingContext context) {
-        List<String> tags = context.request().params().getAll("tag").stream()
-                .filter(tag -> !tag.isEmpty())
-                .toList();
+        List<String> tags = tagsOf(context);
         return entry -> tags.stream().allMatch(entry.instance()::hasTag);
     }
 

@@ -76,7 +76,7 @@ record CatalogView(
             public boolean hasNext() {
                 while (!service.hasNext() && views.hasNext()) {
                     ServiceView view = views.next();
-                    service = view.instances().stream()
+                    service = view.routed().instances().stream()
                             .filter(wanted)
                             .map(instance -> ServiceEntry.of(instance, datacenter, view.index()))
                             .iterator();

@@ -12,15 +12,21 @@ import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
 import java.lang.ref.WeakReference;
+import java.util.Collections;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Combines the services with the list of nodes, and gives both one index. Nodes belong to the service {@code consul}: a request that
  * may not read it sees only this agent and the nodes of its services. Thread-safe.
  */
 final class CatalogViews {
+    private static final Nodes NO_NODES = new Nodes(Collections.emptySortedMap(), List.of(), 0, 0, false);
+
     private final Catalog catalog;
-    private final NodeList nodes;
+    /** Null for another site, of which only the nodes with instances are known. */
+    private final @Nullable NodeList nodes;
+
     private final AgentInfo agent;
 
     /** Weak, so that instances that the table has dropped are not kept until the next request. */
@@ -30,7 +36,7 @@ final class CatalogViews {
     private long seenChanges;
     private long index;
 
-    CatalogViews(Catalog catalog, NodeList nodes, AgentInfo agent) {
+    CatalogViews(Catalog catalog, @Nullable NodeList nodes, AgentInfo agent) {
         this.catalog = catalog;
         this.nodes = nodes;
         this.agent = agent;
@@ -40,7 +46,7 @@ final class CatalogViews {
     Topic<CatalogView> topic(RoutingContext context) {
         return new Topic<>(() -> read(context), view -> view.version().index(), listener -> {
             Subscription ofServices = catalog.subscribe(listener);
-            Subscription ofNodes = nodes.subscribe(listener);
+            Subscription ofNodes = nodes == null ? () -> {} : nodes.subscribe(listener);
             return () -> {
                 ofServices.close();
                 ofNodes.close();
@@ -51,7 +57,7 @@ final class CatalogViews {
     Future<CatalogView> read(RoutingContext context) {
         return ReadScope.of(ApiRequest.of(context))
                 .allows(Nodes.SERVICE)
-                .compose(allowed -> nodes.read()
+                .compose(allowed -> (nodes == null ? Future.succeededFuture(NO_NODES) : nodes.read())
                         .compose(hosts -> catalog.all(ApiRequest.of(context)).map(all -> view(all, hosts, allowed))));
     }
 

@@ -74,6 +74,7 @@ final class CheckDefinitions {
 
     private static boolean isProbed(Instance one) {
         return one.details().external()
+                && one.site().isEmpty()
                 && one.details().checks().stream().anyMatch(check -> !"ttl".equals(check.type()));
     }
 

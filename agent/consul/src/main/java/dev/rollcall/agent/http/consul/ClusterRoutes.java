@@ -59,7 +59,7 @@ final class ClusterRoutes {
 
     /** Responds with the peer addresses of the members whose field has a value. */
     private void sendAddresses(RoutingContext context, String field, Object value, Function<Stream<String>, ?> body) {
-        CommonParameters.requireDatacenter(context, agent.datacenter());
+        CommonParameters.requireDatacenter(context, agent.sites().get());
         members(context, members -> {
             Stream<JsonObject> found = members.stream().filter(member -> value.equals(member.getValue(field)));
             ConsulResponse.json(context, body.apply(found.map(ClusterRoutes::peerAddress)));

@@ -81,7 +81,7 @@ public final class ConsulRoutes {
     private final Gate gate;
     private final String hostName;
     private final CatalogRoutes catalog;
-    private final NodeRoutes nodes;
+    private final Datacenters sites;
     private final ClusterRoutes cluster;
     private final ServiceRoutes services;
     private final RegistrationRoutes registration;
@@ -97,14 +97,15 @@ public final class ConsulRoutes {
             BlockingQueries blockingQueries,
             Gate gate) {
         this.gate = gate;
-        this.external = new ExternalRoutes(external, registrar, registry.table(), nodeList, agent.datacenter());
+        this.external = new ExternalRoutes(external, registrar, registry.table(), nodeList);
         this.hostName = agent.hostName();
-        TableQueries queries = new TableQueries(registry.table(), catalog, agent.datacenter(), lists, blockingQueries);
+        TableQueries queries = new TableQueries(registry.table(), catalog, lists, blockingQueries);
         CatalogViews views = new CatalogViews(catalog, nodeList, agent);
         CheckDefinitions definitions = new CheckDefinitions(external.services(), registry.table(), gate);
-        this.nodes = new NodeRoutes(catalog, views, queries, definitions);
+        NodeRoutes nodes = new NodeRoutes(catalog, views, queries, definitions);
         this.catalog =
                 new CatalogRoutes(registry.table(), catalog, views, nodeList, queries, agent, nodes, new ServiceTags());
+        this.sites = new Datacenters(this.catalog, registry.table().sites());
         this.cluster = new ClusterRoutes(agent, nodes);
         this.services = new ServiceRoutes(registry.services(), registry.table(), queries, blockingQueries, agent, gate);
         this.registration = new RegistrationRoutes(registrar, registry.services(), agent.name());
@@ -121,7 +122,7 @@ public final class ConsulRoutes {
     }
 
     private void mountLookup(Router router) {
-        get(router, "/v1/health/service/:name", catalog.ofOne(catalog::health));
+        get(router, "/v1/health/service/:name", sites.ofOne(CatalogRoutes::health));
     }
 
     /** Mounts all routes. */
@@ -132,16 +133,16 @@ public final class ConsulRoutes {
         open(router, "/v1/agent/self", cluster::self);
         open(router, "/v1/agent/metrics", context -> ProcessRoutes.metrics(context, hostName));
         get(router, "/v1/agent/host", context -> ProcessRoutes.host(context, hostName));
-        get(router, "/v1/agent/members", catalog.ofAll(cluster::members));
+        get(router, "/v1/agent/members", sites.ofAgents(cluster::members));
         open(router, "/v1/catalog/datacenters", catalog::datacenters);
-        get(router, "/v1/catalog/services", catalog.ofAll(catalog::services));
-        get(router, "/v1/catalog/service/:name", catalog.ofOne(catalog::service));
-        get(router, "/v1/catalog/nodes", catalog.ofAll(nodes::nodes));
-        get(router, "/v1/catalog/node/:name", catalog.ofAll(nodes::node));
-        get(router, "/v1/catalog/node-services/:name", catalog.ofAll(nodes::nodeServices));
-        get(router, "/v1/health/checks/:name", catalog.ofOne(catalog::checksOfService));
-        get(router, "/v1/health/node/:name", catalog.ofAll(nodes::checksOfNode));
-        get(router, "/v1/health/state/:state", catalog.ofAll(nodes::checksInState));
+        get(router, "/v1/catalog/services", sites.ofAll(CatalogRoutes::services));
+        get(router, "/v1/catalog/service/:name", sites.ofOne(CatalogRoutes::service));
+        get(router, "/v1/catalog/nodes", sites.ofNodes(NodeRoutes::nodes));
+        get(router, "/v1/catalog/node/:name", sites.ofNodes(NodeRoutes::node));
+        get(router, "/v1/catalog/node-services/:name", sites.ofNodes(NodeRoutes::nodeServices));
+        get(router, "/v1/health/checks/:name", sites.ofOne(CatalogRoutes::checksOfService));
+        get(router, "/v1/health/node/:name", sites.ofNodes(NodeRoutes::checksOfNode));
+        get(router, "/v1/health/state/:state", sites.ofNodes(NodeRoutes::checksInState));
         get(router, "/v1/agent/services", services::services);
         get(router, "/v1/agent/checks", services::checks);
         get(router, "/v1/agent/health/service/name/:name", services::healthByName);

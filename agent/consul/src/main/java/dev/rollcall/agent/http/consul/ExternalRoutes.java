@@ -28,8 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** The routes that change the catalog directly: nodes and services without an agent, and the removal of a vanished agent. */
-record ExternalRoutes(
-        ExternalRegistrar external, Registrar registrar, Lookup table, NodeList listed, String datacenter) {
+record ExternalRoutes(ExternalRegistrar external, Registrar registrar, Lookup table, NodeList listed) {
     private static final String TAGS_REASON = "set with catalog/register";
 
     void register(RoutingContext context) {
@@ -76,8 +75,9 @@ record ExternalRoutes(
         if (body.text("Node").isEmpty()) {
             throw new InvalidServiceException("Must provide node");
         }
-        if (!List.of("", datacenter).contains(body.text("Datacenter"))) {
-            throw new InvalidServiceException("No path to datacenter: use " + datacenter + ", or leave Datacenter out");
+        if (!body.text("Datacenter").isEmpty() && !table.directory().isOwn(body.text("Datacenter"))) {
+            throw new InvalidServiceException(
+                    "No path to datacenter: use " + table.directory().own() + ", or leave Datacenter out");
         }
         body.refuseScopes();
         body.ignore("WriteRequest");

@@ -34,7 +34,8 @@ record Node(String name, String address, String datacenter, long index, NodeStat
         // Agents of earlier releases do not write their address.
         String address = details.agentAddress().isEmpty() ? instance.address() : details.agentAddress();
         Agent agent = details.external() || details.imported() ? Agent.NONE : Agent.ALIVE;
-        return new Node(instance.agent().id(), address, datacenter, index, NodeState.decode(details.node()), agent);
+        String site = instance.site().isEmpty() ? datacenter : instance.site();
+        return new Node(instance.agent().id(), address, site, index, NodeState.decode(details.node()), agent);
     }
 
     /** Returns the id that was given, or one that depends only on the name. */

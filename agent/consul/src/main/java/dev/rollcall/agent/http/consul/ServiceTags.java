@@ -66,7 +66,8 @@ final class ServiceTags {
 
     private static long fingerprint(ServiceView view) {
         long sum = 0;
-        for (Map.Entry<String, SortedSet<String>> service : of(view.instances()).entrySet()) {
+        for (Map.Entry<String, SortedSet<String>> service :
+                of(view.routed().instances()).entrySet()) {
             sum += hash(Json.encode(service.getKey()));
             for (String tag : service.getValue()) {
                 sum += hash(Json.encode(service.getKey()) + tag);

@@ -121,7 +121,7 @@ final class ConsulFixture implements AutoCloseable {
         AgentInfo agent = new AgentInfo(
                 "n1",
                 "host-1",
-                "dc1",
+                registry.table()::directory,
                 () -> false,
                 self,
                 () -> Future.succeededFuture(members),

@@ -20,6 +20,7 @@ import dev.rollcall.agent.http.body.BodyMemory;
 import dev.rollcall.agent.http.body.BodyReader;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.body.SharedLists;
+import dev.rollcall.agent.http.discovery.EventEncoder.Quality;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.agent.registration.Registrar;
@@ -29,6 +30,7 @@ import dev.rollcall.registry.dns.DnsAnswer;
 import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
@@ -47,9 +49,9 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -78,6 +80,11 @@ public final class DiscoveryRoutes {
 
     private static final List<String> LOOKUP_PARAMETERS = withTarget("all", "filter");
     private static final List<String> LIST_PARAMETERS = withTarget("filter", TextSearch.PARAMETER);
+
+    /** The keys of a request's {@link Catalog}, and of the {@link Lookup} whose age its response has. */
+    private static final String CATALOG = "catalog";
+
+    private static final String SOURCE = "source";
 
     private final UnknownParameters unknown = new UnknownParameters();
     private final Lookup lookup;
@@ -127,9 +134,11 @@ public final class DiscoveryRoutes {
     }
 
     /** @param all whether events contain all instances, or the endpoints only */
-    private static EventEncoder<ServiceView> serviceEvents(boolean all) {
+    private EventEncoder<ServiceView> serviceEvents(boolean all) {
         return new EventEncoder<>(
-                "endpoints", (lastSent, view, reset) -> ResponseBodies.update(lastSent, view, reset, all));
+                "endpoints",
+                (lastSent, view, reset) -> ResponseBodies.update(
+                        lastSent, view, reset, all, lookup.directory().shown()));
     }
 
     /** Returns the number of open event streams. */
@@ -198,8 +207,34 @@ public final class DiscoveryRoutes {
             filter(context);
             unknown.report(context, isStream(context) ? List.of("filter", TextSearch.PARAMETER) : LIST_PARAMETERS);
             conditionsOf(context);
-            catalog.orVoter(ApiRequest.of(context), () -> handler.handle(context));
+            String site = isStream(context) ? "" : conditionsOf(context).site();
+            isSite(context, site);
+            catalog.site(site)
+                    .map(ofSite -> {
+                        context.put(CATALOG, ofSite).put(SOURCE, lookup.site(site));
+                        ofSite.orVoter(ApiRequest.of(context), () -> handler.handle(context));
+                        return ofSite;
+                    })
+                    .onFailure(context::fail);
         };
+    }
+
+    /**
+     * Refuses the name of an unknown site. A cluster without any name ignores it and returns false, because clients of earlier
+     * releases may send a parameter {@code site} of their own.
+     */
+    private boolean isSite(RoutingContext context, String site) {
+        SiteDirectory sites = lookup.directory();
+        if (site.isEmpty() || sites.knows(site) || lookup.version() == null) {
+            return true;
+        }
+        if (!sites.shown().isEmpty() || !context.queryParams().contains("site")) {
+            throw new RejectedException(404, sites.unknown(site));
+        }
+        unknown.report(
+                context,
+                LOOKUP_PARAMETERS.stream().filter(name -> !name.equals("site")).toList());
+        return false;
     }
 
     private void services(RoutingContext context) {
@@ -210,8 +245,8 @@ public final class DiscoveryRoutes {
                     all -> ResponseBodies.pagedServices(all, "", "]}", page -> filtered(context, page)));
         } else if (catalog.isLocal()) {
             admitStream(context);
-            EventStream<Selection> stream =
-                    stream(context, listEvents, () -> catalog.isLocal() && isIncomplete(catalog.all()));
+            EventStream<Selection> stream = stream(
+                    context, listEvents, () -> Quality.of(lookup, catalog.isLocal() && isIncomplete(catalog.all())));
             stream.open("services", listener -> {
                 LatestSelection readable = new LatestSelection(context, catalog, all -> listener.accept(all, false));
                 ReadScope.of(ApiRequest.of(context)).recheck(readable::update, stream::reset);
@@ -286,15 +321,16 @@ public final class DiscoveryRoutes {
      */
     private void selectAll(
             RoutingContext context, BiConsumer<Selection, Selection> respond, Function<Selection, PagedList<?>> paged) {
-        Future<Selection> unfiltered = catalog.all();
+        Catalog ofSite = context.get(CATALOG);
+        Future<Selection> unfiltered = ofSite.all();
         unfiltered
-                .compose(all -> all.paged() ? Future.succeededFuture(all) : filtered(context, all, catalog::query))
+                .compose(all -> all.paged() ? Future.succeededFuture(all) : filtered(context, all, ofSite::query))
                 .compose(all -> all.readable(ApiRequest.of(context)))
                 .compose(all -> new TextSearch(context.queryParam(TextSearch.PARAMETER), catalog).in(all))
                 .onSuccess(selection -> {
                     if (selection.paged()) {
                         jsonHead(context).putHeader("Age", "0");
-                        paged.apply(selection).send(ApiRequest.of(context), catalog.scans());
+                        paged.apply(selection).send(ApiRequest.of(context), ofSite.scans());
                     } else {
                         respond.accept(selection.with(subsets(context, selection.services())), unfiltered.result());
                     }
@@ -314,7 +350,7 @@ public final class DiscoveryRoutes {
         return target.isWhole()
                 ? services
                 : services.stream()
-                        .map(view -> view.select(target))
+                        .map(view -> view.with(target.select(view.instances())))
                         .filter(view -> !view.instances().isEmpty())
                         .toList();
     }
@@ -356,8 +392,18 @@ public final class DiscoveryRoutes {
 
     private void service(RoutingContext context) {
         LookupRequest request = LookupRequest.of(context, LOOKUP_PARAMETERS, unknown);
+        List<Target> candidates = request.candidates();
+        if (!isSite(context, request.site())) {
+            candidates = candidates.stream()
+                    .map(one -> new Target(one.service(), one.tags(), one.zones(), one.meta(), one.port()))
+                    .toList();
+        } else if (request.site().isEmpty() && Target.selectsSubset(filter(context))) {
+            candidates = candidates.stream()
+                    .map(one -> one.site().isEmpty() ? one.at(lookup.directory().own()) : one)
+                    .toList();
+        }
         ReadScope.of(ApiRequest.of(context))
-                .readable(request.candidates())
+                .readable(candidates)
                 .compose(readable -> isStream(context)
                         ? follow(context, readable, request.all())
                         : lookUp(context, readable, request))
@@ -366,9 +412,12 @@ public final class DiscoveryRoutes {
 
     private Future<Void> follow(RoutingContext context, List<Target> candidates, boolean all) {
         admitStream(context);
-        BooleanSupplier incomplete =
-                () -> isIncomplete(Targets.find(candidates, lookup::inspect).map(Targets.Resolved::whole));
-        EventStream<ServiceView> stream = stream(context, all ? instanceEvents : endpointEvents, incomplete);
+        Supplier<Quality> quality = () -> Objects.requireNonNullElse(
+                Targets.find(candidates, lookup::inspect)
+                        .map(found -> Quality.of(sourceOf(found), found.whole().incomplete()))
+                        .result(),
+                Quality.of(lookup, false));
+        EventStream<ServiceView> stream = stream(context, all ? instanceEvents : endpointEvents, quality);
         try {
             stream.open(
                     candidates.get(0).service(),
@@ -386,10 +435,18 @@ public final class DiscoveryRoutes {
         return Future.succeededFuture();
     }
 
+    private Lookup sourceOf(Targets.Resolved found) {
+        String site = found.target().site();
+        return site.isEmpty() ? lookup.oldestOf(found.whole().view()) : lookup.site(site);
+    }
+
     private Future<Void> lookUp(RoutingContext context, List<Target> candidates, LookupRequest request) {
         boolean all = request.all();
         return Targets.find(candidates, all ? lookup::inspect : lookup::find).compose(resolved -> {
-            boolean incomplete = DiscoveryErrors.requireListed(resolved.whole()).incomplete();
+            context.put(SOURCE, sourceOf(resolved));
+            boolean incomplete = DiscoveryErrors.requireListed(
+                            resolved.whole(), resolved.target().site())
+                    .incomplete();
             String filter = filter(context);
             Future<Iterator<Buffer>> parts = filter.isBlank()
                     ? Future.succeededFuture(shared(resolved, request))
@@ -400,17 +457,24 @@ public final class DiscoveryRoutes {
     }
 
     /** Each state of a target is selected and encoded once. Unknown names would only displace the others. */
-    private static Iterator<Buffer> shared(Targets.Resolved resolved, LookupRequest request) {
+    private Iterator<Buffer> shared(Targets.Resolved resolved, LookupRequest request) {
         Supplier<Iterator<Buffer>> parts = () -> encode(resolved, resolved.view(), request.all());
         ServiceView whole = resolved.whole().view();
-        return whole.instances().isEmpty() || resolved.whole().incomplete()
+        return !whole.exists() || resolved.whole().incomplete()
                 ? parts.get()
-                : SharedLists.OF_PROCESS.get(request.listKey(), whole, parts);
+                : SharedLists.OF_PROCESS.get(
+                        request.listKey().concat(lookup.directory().shown()), whole, parts);
     }
 
-    private static Iterator<Buffer> encode(Targets.Resolved resolved, ServiceView view, boolean all) {
-        ListBody<Instance> body = ResponseBodies.service(view, resolved.view(), all);
-        if (!resolved.target().isWhole()) {
+    private Iterator<Buffer> encode(Targets.Resolved resolved, ServiceView view, boolean all) {
+        ListBody<Instance> body = ResponseBodies.service(
+                view, resolved.view(), all, lookup.directory().shown());
+        if (resolved.target().site().isEmpty()
+                && view.endpoints().stream().anyMatch(one -> !one.site().isEmpty())) {
+            body.put("failedOverTo", resolved.whole().view().failsOverTo());
+        }
+        if (!resolved.target().isWhole()
+                || lookup.directory().links().containsKey(resolved.target().site())) {
             body.put("target", resolved.target().toString());
         }
         return body.incomplete(resolved.whole().incomplete()).parts("", "");
@@ -434,8 +498,8 @@ public final class DiscoveryRoutes {
         }
     }
 
-    private <T> EventStream<T> stream(RoutingContext context, EventEncoder<T> encoder, BooleanSupplier incomplete) {
-        return new EventStream<>(context, lookup, incomplete, encoder, limits.heartbeatMs(), streams::decrementAndGet);
+    private <T> EventStream<T> stream(RoutingContext context, EventEncoder<T> encoder, Supplier<Quality> quality) {
+        return new EventStream<>(context, quality, encoder, limits.heartbeatMs(), streams::decrementAndGet);
     }
 
     private void resolve(RoutingContext context) {
@@ -480,7 +544,8 @@ public final class DiscoveryRoutes {
 
     private HttpServerResponse head(RoutingContext context) {
         // Lookups work without a quorum, even after a restart. The Age header shows how old the data is.
-        return jsonHead(context).putHeader("Age", Long.toString(lookup.ageMs() / 1_000));
+        return jsonHead(context)
+                .putHeader("Age", Long.toString(context.get(SOURCE, lookup).ageMs() / 1_000));
     }
 
     static void json(RoutingContext context, JsonObject body) {

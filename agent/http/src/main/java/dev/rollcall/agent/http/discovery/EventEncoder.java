@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.registry.table.Lookup;
 import io.vertx.core.buffer.Buffer;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
@@ -44,6 +45,10 @@ final class EventEncoder<T> {
      * @param ageSeconds time since the store was last available, or {@link #CURRENT}
      */
     record Quality(long ageSeconds, boolean incomplete) {
+        static Quality of(Lookup source, boolean incomplete) {
+            return new Quality(source.isOutdated() ? source.ageMs() / 1_000 : CURRENT, incomplete);
+        }
+
         boolean isLike(Quality other) {
             return (ageSeconds == CURRENT) == (other.ageSeconds == CURRENT) && incomplete == other.incomplete;
         }

@@ -3,7 +3,6 @@ package dev.rollcall.agent.http.discovery;
 import dev.rollcall.agent.http.ClientDisconnect;
 import dev.rollcall.agent.http.body.PacedResponse;
 import dev.rollcall.agent.http.discovery.EventEncoder.Quality;
-import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
@@ -13,8 +12,8 @@ import java.lang.ref.SoftReference;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,8 +33,7 @@ final class EventStream<T> {
     private final RoutingContext context;
     private final HttpServerResponse response;
     private final PacedResponse paced;
-    private final Lookup lookup;
-    private final BooleanSupplier incomplete;
+    private final Supplier<Quality> currentQuality;
     private final EventEncoder<T> encoder;
     private final long heartbeatMs;
     private final Runnable onEnd;
@@ -54,21 +52,19 @@ final class EventStream<T> {
     private boolean ended;
 
     /**
-     * @param incomplete whether the table may lack instances that the stream would show
+     * @param currentQuality returns that of the latest state
      * @param onEnd runs once, when the stream has ended
      */
     EventStream(
             RoutingContext context,
-            Lookup lookup,
-            BooleanSupplier incomplete,
+            Supplier<Quality> currentQuality,
             EventEncoder<T> encoder,
             long heartbeatMs,
             Runnable onEnd) {
         this.context = context;
         this.response = context.response();
         this.paced = new PacedResponse(context);
-        this.lookup = lookup;
-        this.incomplete = incomplete;
+        this.currentQuality = currentQuality;
         this.encoder = encoder;
         this.heartbeatMs = heartbeatMs;
         this.onEnd = onEnd;
@@ -123,7 +119,7 @@ final class EventStream<T> {
         if (state == null || !unsent || ended) {
             return Collections.emptyIterator();
         }
-        Quality quality = quality();
+        Quality quality = currentQuality.get();
         Iterator<Buffer> parts =
                 encoder.event(quality.isLike(lastQuality) ? lastSent.get() : null, state, unsentReset, quality);
         unsent = false;
@@ -133,11 +129,6 @@ final class EventStream<T> {
             lastQuality = quality;
         }
         return parts;
-    }
-
-    private Quality quality() {
-        return new Quality(
-                lookup.isOutdated() ? lookup.ageMs() / 1_000 : EventEncoder.CURRENT, incomplete.getAsBoolean());
     }
 
     private void write(Buffer text) {
@@ -158,7 +149,7 @@ final class EventStream<T> {
         if (ended) {
             return;
         }
-        if (!writing && latest != null && !quality().isLike(lastQuality)) {
+        if (!writing && latest != null && !currentQuality.get().isLike(lastQuality)) {
             unsent = true;
             send();
         } else if (!writing) {

@@ -18,7 +18,7 @@ import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.registration.ExternalRegistrar;
 import dev.rollcall.agent.registration.Registrar;
-import dev.rollcall.agent.registration.Splits;
+import dev.rollcall.agent.registration.Rules;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.external.ExternalServices;
@@ -26,6 +26,7 @@ import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.OverrideChange;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
@@ -60,7 +61,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Routes that register and change instances and their traffic: {@code /v1/services/{name}/instances/{id}},
- * {@code /v1/services/{name}/split} and {@code /v1/external}. */
+ * {@code /v1/services/{name}/split}, the rules of failover and {@code /v1/external}. */
 public final class InstanceRoutes {
     private static final int MAX_BODY_BYTES = 64 << 10;
     private static final int MAX_DEFINITION_BYTES = 512 << 10;
@@ -70,18 +71,19 @@ public final class InstanceRoutes {
     private static final List<String> OVERRIDE_FIELDS = List.of("drain", "weight", "tags", "reason", "until", "for");
     private static final List<String> SERVICE_FIELDS =
             List.of("service", "id", "address", "port", "ports", "zone", "tags", "meta", "weight", "checks");
+    private static final List<String> FAILOVER_FIELDS = List.of("to", "below", "returnAfterSeconds", "tags", "force");
     private static final List<String> CHECK_FIELDS = List.of("target", "http", "tag", "interval", "timeout");
 
     private final Registrar registrar;
     private final ExternalRegistrar external;
-    private final Splits splits;
+    private final Rules rules;
     private final Gate gate;
     private final BodyMemory memory = new BodyMemory(HeapShares.ofThisProcess().instanceRequestBytes());
     private final BodyReader bodies = new BodyReader(memory, MAX_BODY_BYTES);
     private final BodyReader definitions = new BodyReader(memory, MAX_DEFINITION_BYTES);
 
-    public InstanceRoutes(Registrar registrar, ExternalRegistrar external, Splits splits, Gate gate) {
-        this.splits = splits;
+    public InstanceRoutes(Registrar registrar, ExternalRegistrar external, Rules rules, Gate gate) {
+        this.rules = rules;
         this.registrar = registrar;
         this.external = external;
         this.gate = gate;
@@ -103,14 +105,37 @@ public final class InstanceRoutes {
         router.route(INSTANCE + "/checks").handler(AllowedMethods.refuse("GET", Problem::send));
 
         write(router.put(SPLIT), withBody(List.of("split", "force"), this::split));
-        write(router.delete(SPLIT), context -> encodeSplit(splits.reset(permit(context), serviceOf(context))));
+        write(router.delete(SPLIT), context -> encodeSplit(rules.endSplit(permit(context), serviceOf(context))));
         read(router.get(SPLIT), this::showSplit);
         router.route(SPLIT).handler(AllowedMethods.refuse("GET, HEAD, PUT, DELETE", Problem::send));
+        mountFailover(router, "/v1/services/:name/failover", DiscoveryRoutes::serviceOf);
+        mountFailover(router, "/v1/failover", context -> Rules.DEFAULT);
         write(router.post("/v1/external"), withBody(SERVICE_FIELDS, this::register));
         read(router.get("/v1/external"), this::list);
         router.route("/v1/external").handler(AllowedMethods.refuse("GET, HEAD, POST", Problem::send));
         write(router.delete("/v1/external/:name/:id"), this::deregister);
         router.route("/v1/external/:name/:id").handler(AllowedMethods.refuse("DELETE", Problem::send));
+    }
+
+    private void mountFailover(Router router, String path, Function<RoutingContext, String> service) {
+        Function<ServiceView, JsonObject> encode =
+                view -> TrafficReport.ofFailover(view, rules.table().directory());
+        BiFunction<RoutingContext, RequestBody, Future<JsonObject>> set = (context, body) -> rules.setFailover(
+                        permit(context), service.apply(context), Failover.decode(body), body.flag("force"))
+                .map(encode);
+        write(router.put(path), withBody(FAILOVER_FIELDS, set));
+        write(
+                router.delete(path),
+                context -> rules.setFailover(permit(context), service.apply(context), null, false)
+                        .map(encode));
+        read(router.get(path), context -> {
+            String name = service.apply(context);
+            ReadScope scope = name.equals(Rules.DEFAULT) ? ReadScope.OPEN : ReadScope.of(ApiRequest.of(context));
+            scope.read(name, () -> rules.read(name))
+                    .map(encode)
+                    .onComplete(body -> DiscoveryRoutes.json(context, body), context::fail);
+        });
+        router.route(path).handler(AllowedMethods.refuse("GET, HEAD, PUT, DELETE", Problem::send));
     }
 
     private void read(Route route, Handler<RoutingContext> handler) {
@@ -235,12 +260,12 @@ public final class InstanceRoutes {
 
     private Future<JsonObject> split(RoutingContext context, RequestBody body) {
         Split split = Split.decode(body.require("split").object("split"));
-        return encodeSplit(splits.set(permit(context), serviceOf(context), split, body.flag("force")));
+        return encodeSplit(rules.set(permit(context), serviceOf(context), split, body.flag("force")));
     }
 
     private void showSplit(RoutingContext context) {
         String service = serviceOf(context);
-        encodeSplit(ReadScope.of(ApiRequest.of(context)).read(service, () -> splits.read(service)))
+        encodeSplit(ReadScope.of(ApiRequest.of(context)).read(service, () -> rules.read(service)))
                 .onComplete(body -> DiscoveryRoutes.json(context, body), context::fail);
     }
 

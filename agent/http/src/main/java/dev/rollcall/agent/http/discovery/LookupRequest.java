@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
  * The parsed URI of a lookup of one service. Recent ones are kept, because parsing a target costs more than finding its list.
  *
  * @param all whether it asks for all instances, instead of the endpoints
+ * @param site the value of that parameter, in the query or in the target; empty for none
  * @param listKey is equal for requests that get the same list from a service, unless they have a filter
  */
-record LookupRequest(String uri, List<Target> candidates, boolean all, String listKey) {
+record LookupRequest(String uri, List<Target> candidates, boolean all, String site, String listKey) {
     private static final int MAX_KEPT_LENGTH = 128;
 
     /** A request replaces the one with the same slot. */
@@ -35,7 +36,11 @@ record LookupRequest(String uri, List<Target> candidates, boolean all, String li
                     .toList();
         }
         boolean all = Parameters.exactFlag(context, "all");
-        LookupRequest parsed = new LookupRequest(uri, candidates, all, candidates + " " + all);
+        // A text such as web@west can also be the name of a service that has yet to register.
+        boolean named = context.queryParams().contains("site")
+                || DiscoveryRoutes.nameOf(context).contains("site=");
+        String site = named ? candidates.get(candidates.size() - 1).site() : "";
+        LookupRequest parsed = new LookupRequest(uri, candidates, all, site, candidates + " " + all);
         if (!plain && !known.containsAll(context.queryParams().names())) {
             unknown.report(context, known);
         } else if (uri.length() <= MAX_KEPT_LENGTH) {

@@ -25,6 +25,9 @@ final class PrometheusTargets {
                 .put(PREFIX + "agent", instance.agent().id())
                 // With a comma on both sides of each tag, a regular expression finds whole tags.
                 .put(PREFIX + "tags", instance.tags().isEmpty() ? "" : "," + String.join(",", instance.tags()) + ",");
+        if (!instance.site().isEmpty()) {
+            labels.put(PREFIX + "site", instance.site());
+        }
         instance.meta()
                 .forEach((key, value) -> labels.put(
                         PREFIX + "meta_" + NOT_IN_LABEL_NAMES.matcher(key).replaceAll("_"), value));

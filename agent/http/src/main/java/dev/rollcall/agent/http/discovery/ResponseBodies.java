@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +55,7 @@ final class ResponseBodies {
         second.forEach(field -> {
             if (field.getValue() instanceof Integer count) {
                 first.put(field.getKey(), first.getInteger(field.getKey(), 0) + count);
-            } else if (field.getValue() instanceof JsonArray tags) {
+            } else if (field.getKey().equals("tags") && field.getValue() instanceof JsonArray tags) {
                 JsonArray known = first.getJsonArray("tags", new JsonArray());
                 putTags(first, Stream.concat(known.stream(), tags.stream()).map(String::valueOf));
             } else if (field.getKey().equals("statuses") && field.getValue() instanceof JsonObject counts) {
@@ -87,10 +88,13 @@ final class ResponseBodies {
     private static JsonObject summary(ServiceView view) {
         JsonObject service = named(view, "name", "registeredName")
                 .put("index", view.index())
-                .put("endpoints", view.endpoints().size())
+                .put("endpoints", view.routed().endpoints().size())
                 .put("instances", view.instances().size())
                 .put("statuses", statuses(view));
         TrafficReport.addRules(view.rules(), service);
+        if (!view.failover().isEmpty()) {
+            service.put("failedOverTo", view.failsOverTo());
+        }
         putTags(service, view.instances().stream().flatMap(instance -> instance.tags().stream()));
         return view.isProtected() ? service.put("protected", true).put("suspects", view.suspects()) : service;
     }
@@ -159,28 +163,36 @@ final class ResponseBodies {
      * Returns one service as the data of an event, or null if a client that has {@code lastSent} sees no difference. After a
      * reset a changed index is sent as well, because it may have decreased.
      */
-    static @Nullable ListBody<?> update(@Nullable ServiceView lastSent, ServiceView view, boolean reset, boolean all) {
+    static @Nullable ListBody<?> update(
+            @Nullable ServiceView lastSent, ServiceView view, boolean reset, boolean all, String site) {
         boolean same = lastSent != null
                 && !(reset && lastSent.index() != view.index())
                 && (all
                         ? lastSent.instances().equals(view.instances())
                                 && lastSent.rules().equals(view.rules())
                         : lookAlike(lastSent.endpoints(), view.endpoints()));
-        return same ? null : service(view, view, all).put("reset", reset);
+        return same ? null : service(view, view, all, site).put("reset", reset);
     }
 
-    /** Returns one service with the public records of its endpoints, or with the complete records of all instances. */
-    static ListBody<Instance> service(ServiceView view, ServiceView unfiltered, boolean all) {
+    /**
+     * Returns one service with the public records of its endpoints, or with the complete records of all instances.
+     *
+     * @param site of the local instances; empty to show none
+     */
+    static ListBody<Instance> service(ServiceView view, ServiceView unfiltered, boolean all, String site) {
+        UnaryOperator<JsonObject> located =
+                json -> site.isEmpty() || json.containsKey("site") ? json : json.put("site", site);
         JsonObject response = named(view, "service", "name").put("index", view.index());
         if (view.isProtected()) {
             response.put("protected", true);
         }
         if (!all) {
-            return new ListBody<>(response, "endpoints", view.endpoints(), InstanceRecord::publicView);
+            return new ListBody<>(response, "endpoints", view.endpoints(), located.compose(InstanceRecord::publicView));
         }
         TrafficReport traffic = new TrafficReport(unfiltered);
         TrafficReport.addRules(view.rules(), response);
-        return new ListBody<>(response, "instances", view.instances(), one -> traffic.addShare(one, record(one)));
+        return new ListBody<>(
+                response, "instances", view.instances(), one -> traffic.addShare(one, located.apply(record(one))));
     }
 
     private static boolean lookAlike(List<Instance> first, List<Instance> second) {

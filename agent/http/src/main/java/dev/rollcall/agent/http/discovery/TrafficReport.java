@@ -1,7 +1,9 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.json.JsonArray;
@@ -31,12 +33,28 @@ final class TrafficReport {
         return endpoints.stream().mapToLong(Instance::effectiveWeight).sum();
     }
 
-    /** Adds the split of a service, or why its rules are ignored. */
+    /** Adds the rules of a service, or why they are ignored. */
     static JsonObject addRules(ServiceRules rules, JsonObject json) {
         if (!rules.split().isEmpty()) {
             json.put("split", rules.split().encode());
         }
+        Failover failover = rules.failover();
+        if (failover != null) {
+            json.put("failover", failover.encode());
+        }
         return rules.problem().isEmpty() ? json : json.put("rulesProblem", rules.problem());
+    }
+
+    /** Returns the rule of failover that applies to a service, and the sites that it uses now. */
+    static JsonObject ofFailover(ServiceView view, SiteDirectory sites) {
+        return JsonObject.of(
+                        "service",
+                        view.name(),
+                        "failover",
+                        sites.failoverOf(view.rules()).encode())
+                .put("default", view.rules().failover() == null)
+                .put("localEndpoints", view.endpoints().size())
+                .put("failedOverTo", view.failsOverTo());
     }
 
     /** Adds the share of an instance, and why it has none. */

@@ -4,10 +4,12 @@ import dev.rollcall.agent.access.ToleratedRequests;
 import dev.rollcall.agent.base.GoDuration;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.registry.model.SiteDirectory;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Consumer;
 
 /** Parameters that Consul takes on all routes: the scope of a request, and how current its data has to be. */
@@ -42,12 +44,21 @@ public final class CommonParameters {
         context.next();
     }
 
+    /** Returns the site that the parameter {@code dc} names; empty for none. */
+    public static String site(RoutingContext context) {
+        return context.request().getParam("dc", "").toLowerCase(Locale.ROOT);
+    }
+
     /** @throws RejectedException if the parameter {@code dc} names another datacenter */
-    public static void requireDatacenter(RoutingContext context, String datacenter) {
-        String requested = context.request().getParam("dc", "");
-        if (!requested.isEmpty() && !requested.equalsIgnoreCase(datacenter)) {
+    public static void requireDatacenter(RoutingContext context, SiteDirectory sites) {
+        if (!site(context).isEmpty() && !sites.isOwn(site(context))) {
+            String reason = sites.links().isEmpty()
+                    ? ""
+                    : ", and the catalog of " + String.join(", ", sites.links().keySet());
             throw new RejectedException(
-                    500, "No path to datacenter '" + requested + "': this agent serves '" + datacenter + "' only");
+                    500,
+                    "No path to datacenter '" + context.request().getParam("dc") + "': this agent serves '"
+                            + sites.own() + "' only" + reason);
         }
     }
 

@@ -22,6 +22,7 @@ import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.store.TokenFormats;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.table.Lookup;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
@@ -30,6 +31,7 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +46,7 @@ public final class KvRoutes {
     private static final String TXN = "/v1/txn";
     private static final CrossOriginFilter ORIGINS = new CrossOriginFilter(ConsulResponse::error);
 
-    private final String datacenter;
+    private final Supplier<SiteDirectory> sites;
     private final BodyMemory memory;
     /** Apart from {@link #memory}, because a transaction keeps its body while it waits for the memory of its results. */
     private final BodyMemory txnMemory;
@@ -80,7 +82,6 @@ public final class KvRoutes {
      * @param catalog finds the services of these checks
      * @param nodes has the checks of nodes
      * @param node name of this agent
-     * @param datacenter the only datacenter whose data can be requested
      * @param valueBytes limit of the memory of values in all requests and responses together
      */
     public KvRoutes(
@@ -91,7 +92,6 @@ public final class KvRoutes {
             Catalog catalog,
             NodeChecks nodes,
             String node,
-            String datacenter,
             BlockingQueries blockingQueries,
             long valueBytes) {
         this.vertx = vertx;
@@ -99,7 +99,7 @@ public final class KvRoutes {
         this.stores = stores;
         this.table = table;
         this.node = node;
-        this.datacenter = datacenter;
+        this.sites = table::directory;
         this.memory = new BodyMemory(valueBytes);
         this.txnMemory = new BodyMemory(valueBytes / 4);
         List<EtcdClient> renewers = stores.renewers().stream()
@@ -192,7 +192,7 @@ public final class KvRoutes {
         }
         return route.handler(context -> CommonParameters.check(context, gate.tolerated()))
                 .handler(context -> {
-                    CommonParameters.requireDatacenter(context, datacenter);
+                    CommonParameters.requireDatacenter(context, sites.get());
                     handler.accept(handlers(context), context);
                 });
     }

@@ -40,11 +40,12 @@ public final class TableQueries {
     private static final long UNKNOWN_INDEX_WAIT_MS = 1_000;
 
     /** Parameters that change the content of an unfiltered response. */
-    private static final List<String> CONTENT_PARAMETERS = List.of("passing", "tag", "node-meta", "near", "pretty");
+    private static final List<String> CONTENT_PARAMETERS =
+            List.of("passing", "tag", "node-meta", "near", "pretty", "dc");
 
     private final Lookup lookup;
     private final Catalog catalog;
-    private final String datacenter;
+
     private final ListResponses lists;
     private final BlockingQueries waiting;
     private final TableIndexes indexes = new TableIndexes();
@@ -62,13 +63,17 @@ public final class TableQueries {
         }
     }
 
-    public TableQueries(
-            Lookup lookup, Catalog catalog, String datacenter, ListResponses lists, BlockingQueries waiting) {
+    public TableQueries(Lookup lookup, Catalog catalog, ListResponses lists, BlockingQueries waiting) {
         this.lookup = lookup;
         this.catalog = catalog;
-        this.datacenter = datacenter;
+
         this.lists = lists;
         this.waiting = waiting;
+    }
+
+    /** Returns the queries of a site, which has indexes of its own. */
+    public TableQueries of(String site, Catalog ofSite) {
+        return new TableQueries(lookup.site(site), ofSite, lists, waiting);
     }
 
     /** Sends a JSON array after {@link #await}; see {@link #sendShared} for the state. */
@@ -114,7 +119,8 @@ public final class TableQueries {
      * @param state see {@link SharedLists#get}
      */
     public void sendShared(RoutingContext context, Object state, Supplier<Iterator<Buffer>> encode) {
-        StringBuilder query = new StringBuilder(context.request().path());
+        StringBuilder query = new StringBuilder(lookup.directory().own())
+                .append(context.request().path());
         var parameters = context.request().params();
         for (String name : CONTENT_PARAMETERS) {
             if (parameters.contains(name)) {
@@ -166,7 +172,7 @@ public final class TableQueries {
     /** Waits for a change if the request has an index, sets the response headers, and passes on the list. */
     public <S extends Lookup.Result> void await(RoutingContext context, Topic<S> topic, Consumer<S> respond) {
         BlockingParameters parameters = BlockingParameters.parse(context);
-        CommonParameters.requireDatacenter(context, datacenter);
+
         long known = parameters.index();
         if (!parameters.isBlocking() && !context.request().params().contains("consistent")) {
             respond(context, topic, known, respond);
@@ -207,7 +213,9 @@ public final class TableQueries {
             if (!CommonParameters.accepts(context, lookup.isOutdated() ? Math.max(1, lookup.ageMs()) : 0)) {
                 throw noLeader();
             }
-            Lookup.Result listed = list instanceof Lookup.Found found ? DiscoveryErrors.requireListed(found) : list;
+            Lookup.Result listed = list instanceof Lookup.Found found
+                    ? DiscoveryErrors.requireListed(found, CommonParameters.site(context))
+                    : list;
             ListResponses.markIncomplete(context, listed.incomplete());
             setHeaders(context, indexes.after(known, topic, list));
             respond.accept(list);

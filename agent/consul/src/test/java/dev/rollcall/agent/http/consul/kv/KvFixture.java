@@ -115,7 +115,6 @@ final class KvFixture implements AutoCloseable {
                 catalog(),
                 nodes,
                 NODE,
-                "dc1",
                 blockingQueries,
                 MAX_VALUE_MEMORY);
         Router router = Router.router(vertx);

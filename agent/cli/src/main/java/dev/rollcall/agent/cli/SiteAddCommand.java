@@ -1,0 +1,155 @@
+package dev.rollcall.agent.cli;
+
+import dev.rollcall.agent.cli.http.LinkProblems;
+import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.net.text.Labels;
+import dev.rollcall.net.text.TextFile;
+import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.LinkState;
+import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.model.SiteLink;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(
+        name = "add",
+        description = {
+            "Links this cluster to another, whose instances a voter then copies. The other site only has to be readable.",
+            "An existing link is replaced. If the new one does not work, nothing changes."
+        },
+        footer = {"", "Example: rollcall site add west --join 10.2.0.1:2379,10.2.0.2:2379"})
+final class SiteAddCommand extends SiteCommand.Change {
+    private static final long POLL_MS = 100;
+    /** A large copy can take longer, as long as its importer reports progress. */
+    private static final int MAX_POLLS = 600;
+
+    @Option(names = "--join", required = true, paramLabel = "URL,..", description = "client addresses of its members")
+    private String join = "";
+
+    @Option(names = "--services", split = ",", paramLabel = "NAME", description = "copies only these (default: all)")
+    private List<String> services = new ArrayList<>();
+
+    @Option(names = "--expire-after", paramLabel = "TIME", description = "copies outlast a lost link (default: 24h)")
+    private Duration expireAfter = Duration.ofDays(1);
+
+    @Option(names = "--join-token-file", paramLabel = "FILE", description = "has a token of the other site")
+    private @Nullable Path tokenFile;
+
+    @Option(names = "--join-user", paramLabel = "NAME", description = "user of the other site")
+    private @Nullable String user;
+
+    @Option(names = "--join-password-file", paramLabel = "FILE", description = "has the password of --join-user")
+    private @Nullable Path passwordFile;
+
+    @Option(names = "--join-cacert", paramLabel = "FILE", description = "CA certificates of the other site")
+    private @Nullable String ca;
+
+    @Option(names = "--join-cert", paramLabel = "FILE", description = "client certificate for the other site")
+    private @Nullable String certificate;
+
+    @Option(names = "--join-key", paramLabel = "FILE", description = "private key of --join-cert")
+    private @Nullable String key;
+
+    @Option(names = "--force", description = "stores the link without waiting for it to work")
+    private boolean force;
+
+    @Override
+    void change(JsonReader sites) {
+        SiteLink link = parse("", this::link);
+        String definition = parse("", link::encode);
+        refuseIf(
+                site.equals(sites.text("site")),
+                site + " is this site: choose another name, or rename this one with 'rollcall site name'");
+        String previous = get(SiteLink.DEFINITIONS + site);
+        if (previous.isEmpty() && sites.children("links").size() >= SiteDirectory.MAX_LINKS) {
+            throw new CommandException("a cluster has at most " + SiteDirectory.MAX_LINKS + " links: remove one");
+        }
+        String state = get(SiteDirectory.LINKS + site);
+        state = state.isEmpty()
+                ? LinkState.connecting(System.currentTimeMillis()).encode().encode()
+                : state;
+        long revision = execute(set(SiteLink.DEFINITIONS + site, definition), set(SiteDirectory.LINKS + site, state))
+                .getHeader()
+                .getRevision();
+        JsonReader report = force ? new JsonReader(link.withoutSecrets()) : awaitCopy(revision);
+        if (!force && !report.flag("copied")) {
+            if (previous.isEmpty()) {
+                removeLink();
+            } else {
+                execute(set(SiteLink.DEFINITIONS + site, previous));
+            }
+            throw new CommandException(
+                    report.text("problem") + "; nothing is changed (--force stores the link anyway)");
+        }
+        execute(set(SiteDirectory.IN_USE_KEY, "true"));
+        printResult(
+                report.source().put("name", site),
+                "the link to " + site + (force ? " is stored: see 'rollcall site list'" : " is up"));
+        LinkProblems.of(site, report).forEach(this::report);
+        if ((tokenFile != null || user != null || key != null)
+                && !agentHttp().get("/v1/agent", null).flag("authentication")) {
+            report("any client of this cluster can read the secrets of the link: see 'rollcall auth init'");
+        }
+    }
+
+    private SiteLink link() {
+        refuseIf((user == null) != (passwordFile == null), "--join-user and --join-password-file need each other");
+        refuseIf(user != null && tokenFile != null, "use either --join-user or --join-token-file");
+        TlsOptions tls = new TlsOptions("--join-", ca, certificate, key, false);
+        tls.credentials();
+        Map<String, String> secrets = new TreeMap<>();
+        tls.paths().forEach((name, file) -> secrets.put(name, pem(file)));
+        if (tokenFile != null) {
+            secrets.put("token", CredentialOptions.requireToken(PasswordFile.read(tokenFile)));
+        } else if (user != null && passwordFile != null) {
+            secrets.putAll(Map.of("user", user, "password", PasswordFile.read(passwordFile)));
+        }
+        List<Endpoint> endpoints = tls.parse(join);
+        refuseIf(
+                !tls.paths().isEmpty() && !endpoints.stream().allMatch(Endpoint::tls),
+                "certificates need https in --join");
+        List<String> labels = services.stream()
+                .map(name -> Labels.of(Labels.requireName("service", name.strip())))
+                .distinct()
+                .toList();
+        return new SiteLink(endpoints.stream().map(Endpoint::toString).toList(), labels, expireAfter, secrets);
+    }
+
+    private static String pem(String file) {
+        try {
+            return new String(TextFile.pem(TextFile.bytes(Path.of(file), 1)), StandardCharsets.ISO_8859_1);
+        } catch (IOException e) {
+            throw new CommandException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Returns the first report on this definition that has a result. Only the importer needs a route to the other site. */
+    private JsonReader awaitCopy(long revision) {
+        String last = "";
+        for (int polls = 0; polls < MAX_POLLS; polls++) {
+            String value = get(SiteLink.REPORTS + site);
+            JsonReader report = new JsonReader(JsonReader.parseObject("the report", value.isEmpty() ? "{}" : value));
+            if (report.longNumber("definition") >= revision
+                    && (report.flag("copied") || !report.text("problem").isEmpty())) {
+                return report;
+            }
+            polls = value.equals(last) ? polls : 0;
+            last = value;
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
+        }
+        return new JsonReader(JsonObject.of(
+                "problem", last.isEmpty() ? LinkState.NO_IMPORTER : "the first list takes longer than a minute"));
+    }
+}

@@ -1,0 +1,75 @@
+package dev.rollcall.agent.http.consul;
+
+import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.http.consul.common.CommonParameters;
+import dev.rollcall.agent.http.consul.query.TableQueries;
+import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.table.Sites;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.ext.web.RoutingContext;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/** Passes a query to the routes of the site that its parameter {@code dc} names. Thread-safe. */
+final class Datacenters {
+    private final CatalogRoutes local;
+    private final Map<String, CatalogRoutes> others = new ConcurrentHashMap<>();
+
+    Datacenters(CatalogRoutes local, Sites sites) {
+        this.local = local;
+        sites.onChange(() ->
+                others.keySet().removeIf(site -> !local.lookup().directory().knows(site)));
+    }
+
+    /** Returns the handler of a query over all services; see {@link Catalog#orVoter}. */
+    Handler<RoutingContext> ofAll(BiConsumer<CatalogRoutes, RoutingContext> handler) {
+        return context -> route(
+                context,
+                true,
+                routes -> routes.catalog().orVoter(ApiRequest.of(context), () -> handler.accept(routes, context)));
+    }
+
+    Handler<RoutingContext> ofNodes(BiConsumer<NodeRoutes, RoutingContext> handler) {
+        return ofAll((routes, context) -> handler.accept(routes.byNode(), context));
+    }
+
+    /** Returns the handler of a query over the agents, which are known for this site only. */
+    Handler<RoutingContext> ofAgents(Handler<RoutingContext> handler) {
+        return ofAll((routes, context) -> {
+            CommonParameters.requireDatacenter(context, local.lookup().directory());
+            handler.handle(context);
+        });
+    }
+
+    /** Returns the handler of a query of one service. The service {@code consul} needs the list of all nodes. */
+    Handler<RoutingContext> ofOne(BiConsumer<CatalogRoutes, RoutingContext> handler) {
+        return context -> {
+            if (CatalogRoutes.isOfServers(context)) {
+                ofAll(handler).handle(context);
+            } else {
+                route(context, false, routes -> handler.accept(routes, context));
+            }
+        };
+    }
+
+    private void route(RoutingContext context, boolean listsAll, Consumer<CatalogRoutes> handler) {
+        String site = CommonParameters.site(context);
+        SiteDirectory sites = local.lookup().directory();
+        if (sites.isOwn(site) || !sites.knows(site)) {
+            CommonParameters.requireDatacenter(context, sites);
+            handler.accept(local);
+            return;
+        }
+        Future<Catalog> catalog = local.catalog().site(site.equals(SiteDirectory.ALL) && !listsAll ? "" : site);
+        TableQueries.read(context, catalog.map(ofSite -> routesOf(site, ofSite)), handler);
+    }
+
+    private CatalogRoutes routesOf(String site, Catalog catalog) {
+        return others.compute(
+                site, (same, known) -> known != null && known.catalog() == catalog ? known : local.of(site, catalog));
+    }
+}

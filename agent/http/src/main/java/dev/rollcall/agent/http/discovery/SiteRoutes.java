@@ -1,0 +1,91 @@
+package dev.rollcall.agent.http.discovery;
+
+import dev.rollcall.agent.access.Gate;
+import dev.rollcall.agent.access.ReadScope;
+import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.LinkState;
+import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.model.SiteLink;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.ServiceView;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/** The route {@code /v1/sites}: the name of this site, its links, and the services that have a rule of failover or use one. */
+public record SiteRoutes(EndpointTable table, Catalog catalog, KeyValue store, Gate gate) {
+    private static final long REPORTS_TIMEOUT_MS = 2_000;
+    private static final int MAX_FAILOVERS = 1_000;
+
+    public void mountOn(Router router) {
+        DiscoveryRoutes.get(
+                router, gate, "/v1/sites", context -> catalog.orVoter(ApiRequest.of(context), () -> show(context)));
+    }
+
+    private void show(RoutingContext context) {
+        if (table.version() == null) {
+            throw new Lookup.NotLoadedException();
+        }
+        SiteDirectory sites = table.directory();
+        ReadScope scope = ReadScope.of(ApiRequest.of(context));
+        Future<List<ServiceView>> ruled = scope.filter(table.snapshot().withFailover(), ServiceView::name);
+        ruled.compose(some -> scope.coversAll())
+                .compose(readsAll -> reports().map(reports -> {
+                    List<JsonObject> links = sites.links().keySet().stream()
+                            .map(site -> link(site, reports, readsAll))
+                            .toList();
+                    List<JsonObject> failovers = ruled.result().stream()
+                            .sorted(Comparator.comparing(view -> view.failover().isEmpty()))
+                            .limit(MAX_FAILOVERS)
+                            .map(view -> TrafficReport.ofFailover(view, sites))
+                            .toList();
+                    return JsonObject.of(
+                                    "site", sites.own(), "named", !sites.name().isEmpty(), "links", links)
+                            .put(
+                                    "defaultFailover",
+                                    sites.failoverOf(ServiceRules.NONE).encode())
+                            .put("failovers", failovers)
+                            .put("failoversOmitted", ruled.result().size() - failovers.size());
+                }))
+                .onComplete(body -> DiscoveryRoutes.json(context, body), context::fail);
+    }
+
+    /** Needs no quorum. Without the store, the states of the links are still known. */
+    private Future<Map<String, JsonObject>> reports() {
+        if (table.directory().links().isEmpty()) {
+            return Future.succeededFuture(Map.of());
+        }
+        return store.range(new KeyValue.Range(
+                        SiteLink.REPORTS, SiteLink.REPORTS + '~', SiteDirectory.MAX_LINKS, false, 0, true))
+                .timeout(REPORTS_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .map(page -> page.pairs().stream()
+                        .collect(Collectors.toMap(Pair::key, pair -> JsonReader.parseObject("it", pair.value()))))
+                .otherwise(Map.of());
+    }
+
+    private JsonObject link(String site, Map<String, JsonObject> reports, boolean readsAll) {
+        LinkState state = Objects.requireNonNullElse(table.sites().link(site), LinkState.connecting(0));
+        JsonObject link = JsonObject.of("name", site)
+                .mergeIn(reports.getOrDefault(SiteLink.REPORTS + site, new JsonObject()))
+                .mergeIn(state.encode());
+        List.of("definition", "copied", "sinceMs").forEach(link::remove);
+        if (!readsAll) {
+            List.of("services", "incomplete", "problem").forEach(link::remove);
+        }
+        return link.put("importer", table.directory().importers().getOrDefault(site, ""))
+                .put("lagSeconds", table.sites().lagMs(site) / 1_000);
+    }
+}

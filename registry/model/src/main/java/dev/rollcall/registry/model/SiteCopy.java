@@ -1,0 +1,92 @@
+package dev.rollcall.registry.model;
+
+import dev.rollcall.net.Authority;
+import dev.rollcall.net.text.Labels;
+import io.netty.util.NetUtil;
+import io.vertx.core.json.JsonObject;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.apiguardian.api.API;
+
+/** The copies of another site's instances, which are instance records below {@code rollcall/sites/<site>/}. */
+@API(status = API.Status.INTERNAL)
+public final class SiteCopy {
+    private SiteCopy() {}
+
+    public static String prefix(String site) {
+        return "rollcall/sites/" + site + "/";
+    }
+
+    /** Returns an instance at its address for other sites. Names of the default port follow that port. */
+    public static Instance atWanAddress(Instance instance) {
+        InstanceDetails details = instance.details();
+        ServiceAttributes attributes = details.attributes();
+        String wan = attributes.wanAddress();
+        if (wan.isEmpty() && attributes.addressInherited() && !details.node().isEmpty()) {
+            wan = usable(NodeState.decode(details.node()).taggedAddresses().getOrDefault("wan", ""));
+        }
+        if (wan.isEmpty()) {
+            return instance;
+        }
+        Authority address = parseWanAddress(wan);
+        int port = address.port() > 0 ? address.port() : instance.port();
+        Map<String, Integer> ports = new LinkedHashMap<>(instance.ports());
+        ports.replaceAll((name, number) -> number == instance.port() ? port : number);
+        return instance.toBuilder()
+                .address(address.host(), port)
+                .details(details.withAttributes(attributes.withPorts(ports)))
+                .build();
+    }
+
+    /** Parses a host with an optional port, or throws {@link InvalidServiceException}. */
+    public static Authority parseWanAddress(String text) {
+        try {
+            Authority address = Authority.parse(
+                    NetUtil.isValidIpV6Address(text) && !text.startsWith("[") ? "[" + text + "]" : text);
+            HostPort.requireHost("the WAN address", address.host());
+            return address;
+        } catch (IllegalArgumentException e) {
+            throw new InvalidServiceException("the WAN address is not HOST or HOST:PORT: " + e.getMessage());
+        }
+    }
+
+    /** Returns an empty text for an invalid address. Consul's API accepts any, and its instance stays valid. */
+    static String usable(String wanAddress) {
+        try {
+            return wanAddress.isEmpty() || parseWanAddress(wanAddress).host().isEmpty() ? "" : wanAddress;
+        } catch (InvalidServiceException invalid) {
+            return "";
+        }
+    }
+
+    /** No record can have the status of a suspect, so a last field marks it. */
+    public static String encode(Instance instance) {
+        JsonObject json = InstanceRecord.encode(instance);
+        return (instance.status() == Status.SUSPECT
+                        ? json.put("status", "passing").put("suspect", true)
+                        : json)
+                .encode();
+    }
+
+    /** Completes the decoded record of a copy. Its site comes from its key, never from its value. */
+    public static Instance decode(String site, String value, Instance decoded) {
+        InstanceDetails details = decoded.details();
+        return decoded.toBuilder()
+                .status(value.endsWith("\"suspect\":true}") ? Status.SUSPECT : decoded.status())
+                .details(details.withAttributes(details.attributes().withSite(site)))
+                .build();
+    }
+
+    /** Returns the id of a copy in a list in which another site has taken its own. */
+    public static String alias(Instance copy) {
+        return Labels.of(copy.id() + "-" + copy.site());
+    }
+
+    /** Returns a copy under its {@link #alias}. It keeps its registered id. */
+    public static Instance renamed(Instance copy) {
+        ServiceAttributes attributes = copy.details().attributes();
+        InstanceDetails details =
+                copy.details().withAttributes(attributes.withNames(attributes.name(), copy.registeredId()));
+        return copy.toBuilder(alias(copy)).details(details).build();
+    }
+}

@@ -1,0 +1,122 @@
+package dev.rollcall.registry.model;
+
+import io.vertx.core.json.Json;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The name of this site, its links and its default rule. The keys lie among those of the instances, so they reach each agent
+ * through the watch that it has anyway. They have no instance id, so agents of earlier releases ignore them.
+ *
+ * @param configured the datacenter of this agent, which applies until the cluster has a name
+ * @param name given by command; empty for none
+ * @param importers the elected agent of each link that has one
+ * @param inUse whether the cluster has ever had a name or a link. Until then, the names of unknown sites mean this one
+ */
+@API(status = API.Status.INTERNAL)
+public record SiteDirectory(
+        String configured,
+        String name,
+        ServiceRules defaults,
+        Map<String, LinkState> links,
+        Map<String, String> importers,
+        boolean inUse) {
+    public static final String DEFAULT_NAME = "dc1";
+    /** The reserved name for this site and all others together. */
+    public static final String ALL = "all";
+
+    public static final int MAX_LINKS = 32;
+    public static final String PREFIX = InstanceRecord.INSTANCES + ".";
+    public static final String NAME_KEY = PREFIX + "name";
+    public static final String DEFAULTS_KEY = PREFIX + "defaults";
+    public static final String IN_USE_KEY = PREFIX + "sites";
+    public static final String LINKS = PREFIX + "link.";
+    public static final String IMPORTERS = PREFIX + "importer.";
+
+    /** The others have a meaning in DNS names. */
+    private static final Set<String> RESERVED = Set.of(ALL, "service", "node", "addr", "port", "dc", "ns");
+
+    /** Returns the directory of a cluster without sites. */
+    public static SiteDirectory of(String configured) {
+        return new SiteDirectory(configured, "", ServiceRules.NONE, Map.of(), Map.of(), false);
+    }
+
+    /** Returns its argument if a site can have this name, or throws {@link InvalidServiceException}. */
+    public static String requireName(String site) {
+        Validation.check(!RESERVED.contains(site), "the name '%s' is reserved: name a single site, such as west", site);
+        return DnsLabel.require("site name", site);
+    }
+
+    /** Returns the directory after the change of any key. The value is null for a deletion. */
+    public SiteDirectory with(String key, @Nullable String value) {
+        String label = value != null && DnsLabel.isLegal(value) ? value : "";
+        ServiceRules rules = defaults;
+        if (key.equals(DEFAULTS_KEY)) {
+            rules = value == null ? ServiceRules.NONE : ServiceRules.decode(value);
+        }
+        return new SiteDirectory(
+                configured,
+                key.equals(NAME_KEY) ? label : name,
+                rules,
+                key.startsWith(LINKS) ? with(links, key, value, LinkState::decode) : links,
+                key.startsWith(IMPORTERS) ? with(importers, key, value, JsonReader::shortened) : importers,
+                inUse || key.equals(IN_USE_KEY) || key.equals(NAME_KEY) || key.startsWith(LINKS));
+    }
+
+    private static <T> Map<String, T> with(
+            Map<String, T> old, String key, @Nullable String value, Function<String, T> decode) {
+        String site = key.substring(key.indexOf('.', PREFIX.length()) + 1);
+        Map<String, T> changed = new TreeMap<>(old);
+        changed.remove(site);
+        if (value != null && changed.size() < MAX_LINKS && DnsLabel.isLegal(site) && !RESERVED.contains(site)) {
+            changed.put(site, decode.apply(value));
+        }
+        return Collections.unmodifiableMap(changed);
+    }
+
+    /** Returns the name of this site. */
+    public String own() {
+        return name.isEmpty() ? configured : name;
+    }
+
+    /** Returns the site that local instances show; empty where nothing has given it a name. */
+    public String shown() {
+        return inUse || !configured.equals(DEFAULT_NAME) ? own() : "";
+    }
+
+    /** Clients that ask for the default name keep working when the cluster gets another. */
+    public boolean isOwn(String site) {
+        boolean byDefault = site.equals(DEFAULT_NAME) && site.equals(configured);
+        return (byDefault || site.equals(own())) && !links.containsKey(site);
+    }
+
+    /** Whether a lookup can name this site. */
+    public boolean knows(String site) {
+        return isOwn(site) || links.containsKey(site) || site.equals(ALL);
+    }
+
+    /** Returns this site, followed by the others. */
+    public List<String> names() {
+        return Stream.concat(Stream.of(own()), links.keySet().stream()).toList();
+    }
+
+    /** Returns the error for a site that is not known. */
+    public String unknown(String site) {
+        return "the site " + Json.encode(JsonReader.shortened(site)) + " is unknown: this cluster has "
+                + String.join(", ", names()) + "; 'rollcall site add' links another";
+    }
+
+    /** Returns the rule that applies to a service with these rules. */
+    public Failover failoverOf(ServiceRules rules) {
+        Failover own = rules.failover();
+        return own != null ? own : Objects.requireNonNullElse(defaults.failover(), Failover.OFF);
+    }
+}

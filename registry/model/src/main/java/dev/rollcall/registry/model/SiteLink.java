@@ -1,0 +1,58 @@
+package dev.rollcall.registry.model;
+
+import io.vertx.core.json.JsonObject;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apiguardian.api.API;
+
+/**
+ * How to read another site. The addresses are stored with the secrets, so that no other user can have these sent elsewhere.
+ *
+ * @param join client URLs of the other site
+ * @param services the labels of those to copy; none for all
+ * @param expireAfter how long the copies outlast the link
+ * @param secrets {@code token}, or {@code user} and {@code password}; {@code cacert}, {@code cert} and {@code key} in PEM
+ */
+@API(status = API.Status.INTERNAL)
+public record SiteLink(List<String> join, List<String> services, Duration expireAfter, Map<String, String> secrets) {
+    /** Only root and the voters can read below this prefix. */
+    public static final String DEFINITIONS = "rollcall-voters/.sites/";
+    /** The importer's reports on its progress. No agent watches them. */
+    public static final String REPORTS = "rollcall/links/";
+
+    /** The leader reads all keys of the voters, and takes at most 1 MiB. */
+    private static final int MAX_CHARACTERS = 24 << 10;
+
+    private static final int MAX_SERVICES = 1_000;
+    private static final int MIN_EXPIRY_SECONDS = 10;
+
+    public SiteLink {
+        Validation.check(!join.isEmpty(), "a link needs an address of the other site");
+        Validation.check(expireAfter.toSeconds() >= MIN_EXPIRY_SECONDS, "copies stay for at least 10s");
+        Validation.checkCount("services", services.size(), MAX_SERVICES);
+        services.forEach(service -> DnsLabel.require("service name", service));
+    }
+
+    /** Reads the result of {@link #encode}, or throws {@link InvalidServiceException}. */
+    public static SiteLink decode(String value) {
+        JsonReader json = new JsonReader(JsonReader.parseObject("the link", value));
+        Duration expireAfter = Duration.ofSeconds(json.number("expireAfterSeconds"));
+        return new SiteLink(json.texts("join"), json.texts("services"), expireAfter, json.textMap("secrets"));
+    }
+
+    public String encode() {
+        String value = withoutSecrets().put("secrets", secrets).encode();
+        Validation.checkLength("the link with its certificates and services", value, MAX_CHARACTERS);
+        return value;
+    }
+
+    public JsonObject withoutSecrets() {
+        return JsonObject.of("join", join, "services", services, "expireAfterSeconds", expireAfter.toSeconds());
+    }
+
+    @Override
+    public String toString() {
+        return String.join(",", join);
+    }
+}
