@@ -150,12 +150,8 @@ public record BackendHealth(
     }
 
     private static byte[] request(boolean serializable) {
-        RangeRequest request = RangeRequest.newBuilder()
-                .setKey(ByteString.copyFrom(new byte[] {0}))
-                .setKeysOnly(true)
-                .setLimit(1)
-                .setSerializable(serializable)
-                .build();
-        return request.toByteArray();
+        RangeRequest.Builder request = RangeRequest.newBuilder().setKey(ByteString.copyFrom(new byte[] {0}));
+        request.setKeysOnly(true).setLimit(1).setSerializable(serializable);
+        return request.build().toByteArray();
     }
 }

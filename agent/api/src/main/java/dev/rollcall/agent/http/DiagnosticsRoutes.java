@@ -54,8 +54,7 @@ public final class DiagnosticsRoutes {
         router.get("/debug/" + name)
                 .handler(context -> requireRoot
                         .apply(context)
-                        .onSuccess(permitted -> send(context, page))
-                        .onFailure(cause -> refuse(context, cause)));
+                        .onComplete(permitted -> send(context, page), cause -> refuse(context, cause)));
         router.route("/debug/" + name).handler(AllowedMethods.refuse("GET", Problem::send));
     }
 

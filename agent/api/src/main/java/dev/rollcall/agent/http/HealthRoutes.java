@@ -31,34 +31,30 @@ final class HealthRoutes {
     private final Metrics metrics;
     private final Counter successes;
     private final Counter failures;
+    private final Check serializableRead;
 
     HealthRoutes(BackendHealth source, Metrics metrics) {
         this.source = source;
         this.metrics = metrics;
+        this.serializableRead = new Check("serializable_read", () -> source.read(false));
         this.successes = metrics.counter("etcd_server_health_success", "Requests to /health with a healthy result.");
         this.failures = metrics.counter("etcd_server_health_failures", "Requests to /health with an unhealthy result.");
     }
 
     void mountOn(Router router) {
         router.route("/health").handler(AllowedMethods.only("GET", this::health));
-        mountProbe(router, "livez", this::livez);
+        mountProbe(router, "livez", () -> source.holdsStore() ? List.of(serializableRead) : List.of());
         mountProbe(router, "readyz", this::readyz);
-    }
-
-    private List<Check> livez() {
-        return source.holdsStore() ? List.of(new Check("serializable_read", () -> source.read(false))) : List.of();
     }
 
     private List<Check> readyz() {
         Check linearizable = new Check("linearizable_read", source::ready);
+        if (source.holdsStore()) {
+            Check intact = new Check("data_corruption", this::notCorrupt);
+            return List.of(intact, serializableRead, linearizable, new Check("non_learner", this::notLearner));
+        }
         Supplier<Future<Void>> vote = source.role().voteCheck();
-        return source.holdsStore()
-                ? List.of(
-                        new Check("data_corruption", this::notCorrupt),
-                        new Check("serializable_read", () -> source.read(false)),
-                        linearizable,
-                        new Check("non_learner", this::notLearner))
-                : vote == null ? List.of(linearizable) : List.of(linearizable, new Check("vote", vote));
+        return vote == null ? List.of(linearizable) : List.of(linearizable, new Check("vote", vote));
     }
 
     private Future<Void> notCorrupt() {
@@ -94,8 +90,7 @@ final class HealthRoutes {
     private void sendHealth(RoutingContext context, String reason) {
         boolean healthy = reason.isEmpty();
         (healthy ? successes : failures).increment();
-        JsonObject response =
-                new JsonObject().put("health", Boolean.toString(healthy)).put("reason", reason);
+        JsonObject response = JsonObject.of("health", Boolean.toString(healthy), "reason", reason);
         context.response()
                 .setStatusCode(healthy ? 200 : 503)
                 .putHeader("Content-Type", "application/json")
@@ -185,9 +180,7 @@ final class HealthRoutes {
             String[] labels = {"type", type, "name", check.name(), "status", passed ? "success" : "error"};
             metrics.counter("etcd_server_healthchecks_total", "Runs of each check by result.", labels)
                     .increment();
-            String line = failure == null
-                    ? "[+]" + check.name() + " ok"
-                    : "[-]" + check.name() + " failed: " + reason(failure);
+            String line = passed ? "[+]" + check.name() + " ok" : "[-]" + check.name() + " failed: " + reason(failure);
             return Future.succeededFuture(new Result(line, passed));
         });
     }

@@ -56,18 +56,13 @@ public final class HostHeaderFilter implements Handler<RoutingContext> {
         if (header.equals(lastAllowed)) {
             return true;
         }
-        boolean allowed = isAllowed(host(header));
+        String host = host(header);
+        boolean address = NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
+        boolean allowed = address || names.contains(host) || PrivateNames.contains(host);
         if (allowed) {
             lastAllowed = header;
         }
         return allowed;
-    }
-
-    private boolean isAllowed(String host) {
-        return NetUtil.isValidIpV4Address(host)
-                || NetUtil.isValidIpV6Address(host)
-                || names.contains(host)
-                || PrivateNames.contains(host);
     }
 
     private static String normalized(String host) {

@@ -57,8 +57,7 @@ public final class OperatorRoutes {
         router.get("/v1/openapi.json")
                 .method(HttpMethod.HEAD)
                 .failureHandler(context -> RequestFailures.respond(context, context.failure(), 0, Problem::send))
-                .handler(context ->
-                        description.get().onSuccess(text -> json(context, text)).onFailure(context::fail));
+                .handler(context -> description.get().onComplete(text -> json(context, text), context::fail));
         router.route("/v1/openapi.json").handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
         router.errorHandler(404, context -> Problem.send(context, 404, "unknown path " + context.normalizedPath()));
     }
@@ -107,9 +106,8 @@ public final class OperatorRoutes {
 
     /** Mounts the first route of each router, and returns it. */
     static Route mountUrlCheck(Router router) {
-        return router.errorHandler(400, OperatorRoutes::malformedUrl)
-                .route()
-                .handler(OperatorRoutes::requireParameters);
+        router.errorHandler(400, OperatorRoutes::malformedUrl);
+        return router.route().handler(OperatorRoutes::requireParameters);
     }
 
     /** Decodes the parameters first, because an error in lazy decoding would occur in the middle of a handler. */
@@ -147,9 +145,8 @@ public final class OperatorRoutes {
         if (!storage.isEmpty()) {
             versions.put("storage", storage);
         }
-        return versions.put("rollcall", Version.ROLLCALL)
-                .put("commit", Version.COMMIT)
-                .toBuffer();
+        versions.put("rollcall", Version.ROLLCALL).put("commit", Version.COMMIT);
+        return versions.toBuffer();
     }
 
     private static void metrics(MetricsPage page, RoutingContext context) {

@@ -6,6 +6,7 @@ import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
+import dev.rollcall.storage.api.TxnRequest;
 import org.apiguardian.api.API;
 
 /** Creates the conditions and operations of transactions. */
@@ -56,5 +57,10 @@ public final class TxnParts {
     public static RequestOp delete(KeyRange keys) {
         var delete = DeleteRangeRequest.newBuilder().setKey(keys.start()).setRangeEnd(keys.end());
         return RequestOp.newBuilder().setRequestDeleteRange(delete).build();
+    }
+
+    /** Begins a transaction that runs an operation if a condition holds. */
+    public static TxnRequest.Builder when(Compare condition, RequestOp operation) {
+        return TxnRequest.newBuilder().addCompare(condition).addSuccess(operation);
     }
 }

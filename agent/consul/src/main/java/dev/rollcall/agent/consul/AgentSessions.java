@@ -18,10 +18,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -88,10 +90,8 @@ public final class AgentSessions {
     /** Fails if a check of a new session is missing or critical, or if there are too many sessions. */
     Future<Void> admit(Session session) {
         if (isNeededBy(session) && units.get() + units(session) > MAX_SESSIONS) {
-            throw new RefusedOperation(
-                    Kind.BUSY,
-                    "too many sessions without a TTL or with checks of services (limit " + MAX_SESSIONS
-                            + "): add a TTL, or destroy sessions");
+            String reason = "too many sessions without a TTL or with checks of services (limit " + MAX_SESSIONS + ")";
+            throw new RefusedOperation(Kind.BUSY, reason + ": add a TTL, or destroy sessions");
         }
         if (session.serviceChecks().isEmpty()) {
             return Future.succeededFuture();
@@ -107,17 +107,13 @@ public final class AgentSessions {
             return Future.failedFuture(
                     new RefusedOperation(Kind.BUSY, "this agent has not loaded the health checks yet: try again"));
         }
-        return ownChecks(session)
+        // Any record can claim a node, so the node itself and the registrations of this agent are searched first.
+        return nodes.ownServices(session)
+                .compose(names -> Future.all(names.stream().map(this::view).toList()))
+                .compose(views -> checks(session, views.list()))
                 .compose(own -> own.missing()
                         ? catalog.withInstancesOf(session.node()).compose(services -> checks(session, services))
                         : Future.succeededFuture(own));
-    }
-
-    /** Any record can claim a node, so the node itself and the registrations of this agent are searched first. */
-    private Future<SessionChecks.State> ownChecks(Session session) {
-        return nodes.ownServices(session)
-                .compose(names -> Future.all(names.stream().map(this::view).toList()))
-                .compose(views -> checks(session, views.list()));
     }
 
     private Future<ServiceView> view(String service) {
@@ -130,7 +126,7 @@ public final class AgentSessions {
 
     /** Fails if no user of this agent may renew or end a session, whose creator has a token that will expire. */
     Future<Boolean> requireRenewable(Session session) {
-        return SessionUsers.asAny(users.own(), client -> Sessions.renew(client, session))
+        return SessionUsers.asAny(users.own, client -> Sessions.renew(client, session))
                 .recover(cause -> {
                     String text = "Permission denied: this agent cannot renew or end the session (" + cause.getMessage()
                             + "): add a TTL and leave out checks of services, use a token of 'rollcall token create', or permit its --agent-user to write consul/";
@@ -183,7 +179,7 @@ public final class AgentSessions {
                     .filter(session -> session.isOf(node) || session.isKeptBy(node))
                     .forEach(this::adopt);
             SessionUsers.asAny(
-                            users.own(), client -> Sessions.pages(client, false).forEach(adoptOwn))
+                            users.own, client -> Sessions.pages(client, false).forEach(adoptOwn))
                     // Most agents lack the permission for good, and each attempt would count as a refusal.
                     .onFailure(cause -> loading.set(EtcdError.PERMISSION_DENIED.matches(cause)))
                     .onFailure(
@@ -223,14 +219,11 @@ public final class AgentSessions {
 
         synchronized void start() {
             if (isRenewed(session) && !closed) {
-                keeper = new LeaseKeeper(
-                        loop,
-                        Sessions.AGENT_TTL_SECONDS,
-                        () -> SessionUsers.asAny(clients, this::renew)
-                                .onFailure(this::warnIfDenied)
-                                .map(alive -> alive ? Sessions.AGENT_TTL_SECONDS : 0L)
-                                .toCompletionStage(),
-                        () -> remove(session.id()));
+                Supplier<CompletionStage<Long>> renewal = () -> SessionUsers.asAny(clients, this::renew)
+                        .onFailure(this::warnIfDenied)
+                        .map(alive -> alive ? Sessions.AGENT_TTL_SECONDS : 0L)
+                        .toCompletionStage();
+                keeper = new LeaseKeeper(loop, Sessions.AGENT_TTL_SECONDS, renewal, () -> remove(session.id()));
                 loop.run(keeper::renewNow);
             }
             observe();
@@ -269,9 +262,9 @@ public final class AgentSessions {
                 return;
             }
             if (state.failure() == null) {
-                state.services()
-                        .forEach(name -> subscriptions.add(
-                                lookup.observe(name, (view, reset) -> changed(view, state.services()))));
+                for (String name : state.services()) {
+                    subscriptions.add(lookup.observe(name, (view, reset) -> changed(view, state.services())));
+                }
                 if (state.ofNode()) {
                     Runnable check = () -> changed(null, state.services());
                     subscriptions.add(nodes.list().subscribe(check));

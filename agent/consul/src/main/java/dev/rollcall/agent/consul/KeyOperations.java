@@ -39,12 +39,20 @@ public record KeyOperations(EtcdClient client, BooleanSupplier authentication) {
      * @param revision 0 for the current one
      */
     public Future<KeyState> read(ByteString key, boolean stale, long revision) {
-        return client.txn(KeyState.request(key, stale, revision)).map(KeyState::of);
+        TxnRequest.Builder txn = TxnRequest.newBuilder().addAllSuccess(KeyState.reads(key, false, stale, revision));
+        return client.txn(txn.build()).map(KeyState::of);
     }
 
     /** Reads a key without the bytes of its value, which the store compares with the given ones. */
     public Future<KeyState> compare(ByteString key, ByteString value, boolean stale, long revision) {
-        return client.txn(KeyState.requestForWrite(key, value, stale, revision)).map(KeyState::of);
+        List<RequestOp> reads = KeyState.reads(key, true, stale, revision);
+        TxnRequest.Builder txn = TxnRequest.newBuilder().addAllSuccess(reads).addAllFailure(reads);
+        txn.addCompare(TxnParts.hasValue(StoreKeys.value(key), value));
+        if (revision != 0) {
+            // Comparisons see the current value only.
+            txn.addCompare(TxnParts.unchangedSince(KeyRange.key(StoreKeys.value(key)), revision));
+        }
+        return client.txn(txn.build()).map(KeyState::of);
     }
 
     /** Returns whether the condition of the write was met. */
@@ -115,25 +123,22 @@ public record KeyOperations(EtcdClient client, BooleanSupplier authentication) {
     /** Reads the locks with a prefix, and returns the transaction that deletes all keys with it. */
     public Future<TxnRequest> deletionOfAll(ByteString prefix) {
         KeyRange range = KeyRange.prefix(StoreKeys.lock(prefix));
-        RangeRequest request =
-                range.request().setKeysOnly(true).setLimit(MAX_DELETED_LOCKS).build();
-        return client.call(EtcdMethod.RANGE, request, RangeResponse.parser())
-                .map(locks -> deletionOfAll(prefix, locks));
+        RangeRequest.Builder request = range.request().setKeysOnly(true).setLimit(MAX_DELETED_LOCKS);
+        return client.call(EtcdMethod.RANGE, request.build(), RangeResponse.parser())
+                .map(locks -> deletionOfAll(prefix, locks).build());
     }
 
     /** Deletes the markers of these locks, unless there is a newer lock. With too many locks, deletes all markers. */
-    private static TxnRequest deletionOfAll(ByteString prefix, RangeResponse locks) {
+    private static TxnRequest.Builder deletionOfAll(ByteString prefix, RangeResponse locks) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         PARTS.forEach(part -> txn.addSuccess(TxnParts.delete(KeyRange.prefix(part.concat(prefix)))));
         if (locks.getMore()) {
-            return txn.addSuccess(TxnParts.delete(KeyRange.prefix(StoreKeys.lockDelay(prefix))))
-                    .build();
+            return txn.addSuccess(TxnParts.delete(KeyRange.prefix(StoreKeys.lockDelay(prefix))));
         }
         locks.getKvsList()
                 .forEach(lock -> txn.addSuccess(
                         TxnParts.delete(StoreKeys.lockDelay(StoreKeys.strip(StoreKeys.LOCKS, lock.getKey())))));
         KeyRange range = KeyRange.prefix(StoreKeys.lock(prefix));
-        return txn.addCompare(TxnParts.unchangedSince(range, locks.getHeader().getRevision()))
-                .build();
+        return txn.addCompare(TxnParts.unchangedSince(range, locks.getHeader().getRevision()));
     }
 }

@@ -1,12 +1,10 @@
 package dev.rollcall.agent.consul;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
-import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
 import java.util.List;
 import java.util.stream.Stream;
@@ -16,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Everything that the store holds about a Consul key, at one revision. Absent parts are null.
  *
  * @param revision revision of the store
- * @param sameValue whether the value equals the one in {@link #requestForWrite}
- * @param value the value; without its bytes after {@link #requestForWrite}
+ * @param sameValue whether the value equals the one in {@link KeyOperations#compare}
+ * @param value the value; without its bytes after {@link KeyOperations#compare}
  * @param info its {@link KeyInfo}
  * @param lock the id of the session that holds the lock
  * @param lockDelay the marker that prevents other sessions from locking the key
@@ -30,28 +28,8 @@ public record KeyState(
         @Nullable KeyValue lock,
         @Nullable KeyValue lockDelay) {
 
-    /** Returns the request that reads a key, at a revision unless that is 0. */
-    static TxnRequest request(ByteString key, boolean serializable, long revision) {
-        return TxnRequest.newBuilder()
-                .addAllSuccess(reads(key, false, serializable, revision))
-                .build();
-    }
-
-    /** Returns the request that reads a key before a write. It compares the value in the store, instead of reading it. */
-    static TxnRequest requestForWrite(ByteString key, ByteString value, boolean serializable, long revision) {
-        List<RequestOp> reads = reads(key, true, serializable, revision);
-        TxnRequest.Builder txn = TxnRequest.newBuilder()
-                .addCompare(TxnParts.hasValue(StoreKeys.value(key), value))
-                .addAllSuccess(reads)
-                .addAllFailure(reads);
-        if (revision != 0) {
-            // Comparisons see the current value only.
-            txn.addCompare(TxnParts.unchangedSince(KeyRange.key(StoreKeys.value(key)), revision));
-        }
-        return txn.build();
-    }
-
-    private static List<RequestOp> reads(ByteString key, boolean withoutValue, boolean serializable, long revision) {
+    /** Returns the operations that read a key for {@link #of}, at a revision unless that is 0. */
+    static List<RequestOp> reads(ByteString key, boolean withoutValue, boolean serializable, long revision) {
         return Stream.of(StoreKeys.VALUES, StoreKeys.INFO, StoreKeys.LOCKS, StoreKeys.LOCK_DELAYS)
                 .map(part -> TxnParts.get(RangeRequest.newBuilder()
                         .setKey(part.concat(key))
@@ -92,9 +70,7 @@ public record KeyState(
 
     /** Whether this is the ModifyIndex, and no session can have ended since, which would not have changed it. */
     public boolean isUnchangedSince(long index) {
-        return value != null
-                && modifyIndex() == index
-                && (lock != null || keyInfo().lockIndex() == 0);
+        return value != null && modifyIndex() == index && (lock != null || lockIndex() == 0);
     }
 
     /** The revision of the last write of a part; 0, as in etcd's comparisons, if it is absent. */

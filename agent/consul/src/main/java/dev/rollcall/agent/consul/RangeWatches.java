@@ -2,11 +2,17 @@ package dev.rollcall.agent.consul;
 
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.EtcdSource;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.store.ContextLoop;
+import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.Event;
 import io.vertx.core.Context;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -26,7 +32,7 @@ public final class RangeWatches {
     private final Vertx vertx;
     private final Context loop;
     /** Confined to {@link #loop}. */
-    private int waiters;
+    private int allWaiters;
     /** Confined to {@link #loop}. */
     private final Map<Watched, RangeWatch> watches = new HashMap<>();
 
@@ -37,6 +43,9 @@ public final class RangeWatches {
 
     /** What a watch is for. Clients with different permissions have different backends. */
     private record Watched(Backend backend, List<KeyRange> keys) {}
+
+    /** @param index revision after which a change ends the wait */
+    private record Waiter(long index, Runnable changed) {}
 
     public RangeWatches(Vertx vertx) {
         this.vertx = vertx;
@@ -50,52 +59,139 @@ public final class RangeWatches {
      */
     public Runnable subscribe(Backend backend, List<KeyRange> keys, long index, Runnable changed) {
         Watched watched = new Watched(backend, keys);
-        RangeWatch.Waiter waiter = new RangeWatch.Waiter(index, changed);
+        Waiter waiter = new Waiter(index, changed);
         Promise<RangeWatch> joined = Promise.promise();
         loop.runOnContext(v -> joined.complete(join(watched, waiter)));
-        return () -> loop.runOnContext(v -> joined.future().onSuccess(watch -> leave(watched, watch, waiter)));
+        return () -> loop.runOnContext(v -> joined.future().onSuccess(watch -> watch.leave(waiter)));
     }
 
-    private RangeWatch join(Watched watched, RangeWatch.Waiter waiter) {
-        waiters++;
+    private RangeWatch join(Watched watched, Waiter waiter) {
+        allWaiters++;
         RangeWatch watch = watches.get(watched);
-        if (watch == null || !watch.covers(waiter.index())) {
+        if (watch == null || watch.ended || waiter.index() < watch.afterRevision) {
             // A watch that began too late serves its own queries until they end.
             Shared shared = clients.computeIfAbsent(
                     watched.backend(), backend -> new Shared(new EtcdClient(vertx, backend), new HashSet<>()));
-            watch = new RangeWatch(new ContextLoop(loop), shared.client(), watched.keys(), waiter.index() + 1);
+            watch = new RangeWatch(watched, shared.client(), waiter.index());
             shared.watches().add(watch);
             watches.put(watched, watch);
-            watch.open();
+            watch.mirrors.forEach(KeyMirror::start);
         }
         watch.add(waiter);
         return watch;
     }
 
-    private void leave(Watched watched, RangeWatch watch, RangeWatch.Waiter waiter) {
-        waiters--;
-        watch.remove(waiter);
-        if (!watch.isIdle()) {
-            return;
-        }
-        if (watch.isEnded() || watches.get(watched) != watch || watches.size() > waiters + MAX_IDLE) {
-            close(watched, watch);
-            return;
-        }
-        long uses = watch.uses();
-        vertx.setTimer(IDLE_MS, id -> {
-            if (watch.isIdle() && watch.uses() == uses) {
-                close(watched, watch);
-            }
-        });
-    }
+    /**
+     * Watches key ranges and ends the {@link Waiter}s that wait for a change. Only the revision of the last change matters, not
+     * the events. Confined to {@link #loop}.
+     */
+    private final class RangeWatch {
+        private final Watched watched;
+        private final List<KeyMirror<Event>> mirrors = new ArrayList<>();
+        /** The watch reports all changes after this revision. */
+        private final long afterRevision;
 
-    private void close(Watched watched, RangeWatch watch) {
-        watch.close();
-        watches.remove(watched, watch);
-        Shared shared = clients.get(watched.backend());
-        if (shared != null && shared.watches().remove(watch) && shared.watches().isEmpty()) {
-            clients.remove(watched.backend());
+        private final Set<Waiter> waiters = new HashSet<>();
+        private long lastChange;
+        /** How many waiters the watch has had. */
+        private long uses;
+
+        private boolean ended;
+
+        RangeWatch(Watched watched, EtcdClient client, long afterRevision) {
+            this.watched = watched;
+            this.afterRevision = afterRevision;
+            ContextLoop tasks = new ContextLoop(loop);
+            for (KeyRange range : watched.keys()) {
+                mirrors.add(KeyMirror.ofChanges(tasks, new EtcdSource(client, range), new Changes(), afterRevision));
+            }
+        }
+
+        void add(Waiter waiter) {
+            uses++;
+            if (ended || lastChange > waiter.index()) {
+                waiter.changed().run();
+            } else {
+                waiters.add(waiter);
+            }
+        }
+
+        void leave(Waiter waiter) {
+            allWaiters--;
+            waiters.remove(waiter);
+            if (!waiters.isEmpty()) {
+                return;
+            }
+            if (ended || watches.get(watched) != this || watches.size() > allWaiters + MAX_IDLE) {
+                close();
+                return;
+            }
+            long usesBefore = uses;
+            vertx.setTimer(IDLE_MS, id -> {
+                if (waiters.isEmpty() && uses == usesBefore) {
+                    close();
+                }
+            });
+        }
+
+        private void close() {
+            end();
+            watches.remove(watched, this);
+            Shared shared = clients.get(watched.backend());
+            if (shared != null
+                    && shared.watches().remove(this)
+                    && shared.watches().isEmpty()) {
+                clients.remove(watched.backend());
+            }
+        }
+
+        /** Cancels the watch and ends all waits as if there had been a change. */
+        private void end() {
+            if (!ended) {
+                ended = true;
+                mirrors.forEach(KeyMirror::close);
+                List.copyOf(waiters).forEach(waiter -> waiter.changed().run());
+            }
+        }
+
+        /** Ends the watch if it may have missed a change. The queries then read the keys and get them, or the error. */
+        private final class Changes implements KeyMirror.Listener<Event> {
+            private boolean begun;
+
+            @Override
+            public void changed(long revision, List<Event> events) {
+                if (events.isEmpty()) {
+                    return;
+                }
+                lastChange = Math.max(lastChange, revision);
+                for (Waiter waiter : List.copyOf(waiters)) {
+                    if (lastChange > waiter.index()) {
+                        waiter.changed().run();
+                    }
+                }
+            }
+
+            @Override
+            public void watching(boolean identified) {
+                if (begun && !identified) {
+                    end();
+                }
+                begun = true;
+            }
+
+            @Override
+            public void lost(String reason) {
+                end();
+            }
+
+            @Override
+            public void failed(Throwable cause) {
+                if (cause instanceof EtcdException error
+                        && error.code() != EtcdError.NO_LEADER.code()
+                        && error.code() != EtcdError.TOO_MANY_REQUESTS.code()) {
+                    end();
+                }
+            }
         }
     }
 }

@@ -84,10 +84,8 @@ record SessionEnd(EtcdClient client, Session session) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (ByteString key : locked.subList(0, count)) {
             // A transaction of its own, because the lock may have been released meanwhile.
-            txn.addSuccess(RequestOp.newBuilder()
-                    .setRequestTxn(TxnRequest.newBuilder()
-                            .addCompare(TxnParts.hasValue(prefix.concat(key), id))
-                            .addSuccess(TxnParts.put(StoreKeys.lockDelay(key), id, lease))));
+            RequestOp put = TxnParts.put(StoreKeys.lockDelay(key), id, lease);
+            txn.addSuccessBuilder().setRequestTxn(TxnParts.when(TxnParts.hasValue(prefix.concat(key), id), put));
         }
         return client.txn(txn.build()).compose(marked -> mark(prefix, locked.subList(count, locked.size()), lease));
     }

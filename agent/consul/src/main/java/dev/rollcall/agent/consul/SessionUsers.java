@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SessionUsers {
     private final Vertx vertx;
-    private final List<EtcdClient> own;
+    final List<EtcdClient> own;
     private final Map<Backend, Shared> creators = new HashMap<>();
 
     private record Shared(EtcdClient client, AtomicInteger sessions) {}
@@ -29,10 +29,6 @@ final class SessionUsers {
     SessionUsers(Vertx vertx, List<EtcdClient> own) {
         this.vertx = vertx;
         this.own = own;
-    }
-
-    List<EtcdClient> own() {
-        return own;
     }
 
     /** Returns the users for a session, until {@link #release}. */

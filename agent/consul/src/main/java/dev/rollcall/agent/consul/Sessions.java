@@ -5,14 +5,12 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.RangePages;
-import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.LeaseGrantResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
-import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -57,9 +55,8 @@ public record Sessions(
         Session draft = new Session(id, 0, 0, request.definition(), 0);
         if (draft.isBoundToAgent() && !draft.isOf(node)) {
             if (draft.hasAgentCheck()) {
-                throw new RefusedOperation(
-                        RefusedOperation.Kind.INVALID,
-                        "A session without a TTL can only be created on the agent of its node: add a TTL, or leave out Node");
+                String reason = "A session without a TTL can only be created on the agent of its node";
+                throw new RefusedOperation(RefusedOperation.Kind.INVALID, reason + ": add a TTL, or leave out Node");
             }
             // Without the agent that observes its checks, nothing would end it.
             request.definition().put(Session.KEEPER, node);
@@ -105,10 +102,9 @@ public record Sessions(
         RangeRequest.Builder request =
                 KeyRange.key(StoreKeys.session(id)).request().setSerializable(stale);
         return client.call(EtcdMethod.RANGE, request.build(), RangeResponse.parser())
-                .map(response -> {
-                    List<KeyValue> pairs = response.getKvsList();
-                    return new Found(
-                            response.getHeader().getRevision(), pairs.isEmpty() ? null : Session.decode(pairs.get(0)));
+                .map(found -> {
+                    Session session = found.getKvsCount() == 0 ? null : Session.decode(found.getKvs(0));
+                    return new Found(found.getHeader().getRevision(), session);
                 });
     }
 

@@ -1,6 +1,5 @@
 package dev.rollcall.agent.access;
 
-import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.grpc.ServerCall;
 import dev.rollcall.agent.http.StoreErrors;
@@ -29,7 +28,7 @@ public final class Gate {
 
     final Vertx vertx;
     private final AccessPolicy policy;
-    private final AgentUsers users;
+    final AgentUsers users;
     private final Identities identities;
     private final Refusals refusals;
     private final ToleratedRequests tolerated = new ToleratedRequests(InstantSource.system());
@@ -91,10 +90,6 @@ public final class Gate {
     /** Whether a request has no credentials, and acts as the user of this agent. */
     public boolean actsAsAgent(ApiRequest http) {
         return request(http).actsAsAgent();
-    }
-
-    String agentName() {
-        return users.name();
     }
 
     /** Handler of routes that change something: identifies the caller before the body is read, for {@link Permit#of}. */
@@ -280,17 +275,5 @@ public final class Gate {
     /** Returns the recorder of the refusals that the store decides. */
     public StoreRefusals storeRefusals() {
         return new StoreRefusals(this, identities, refusals);
-    }
-
-    /**
-     * Writes as the user of this agent, and as the caller if that user may not.
-     *
-     * @param write gets the backend of each attempt
-     */
-    <T> Future<T> writeFor(Caller caller, Function<Backend, Future<T>> write) {
-        return write.apply(users.agent())
-                .recover(cause -> caller.hasCredentials() && StoreErrors.isDenied(cause)
-                        ? write.apply(new TokenBackend(users.clients(), caller))
-                        : Future.failedFuture(cause));
     }
 }

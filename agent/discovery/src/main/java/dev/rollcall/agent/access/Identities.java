@@ -249,10 +249,8 @@ final class Identities {
         if (System.nanoTime() - probedUntilNanos < 0) {
             return probed.get();
         }
-        IdentifyRequest request = IdentifyRequest.newBuilder()
-                .setRequireUser(!key.equals(ANONYMOUS))
-                .build();
-        return client.call(EtcdMethod.IDENTIFY, request, IdentifyResponse.parser())
+        IdentifyRequest.Builder request = IdentifyRequest.newBuilder().setRequireUser(!key.equals(ANONYMOUS));
+        return client.call(EtcdMethod.IDENTIFY, request.build(), IdentifyResponse.parser())
                 .map(identity -> new Known(rights(identity), identity.getExpiresMs(), true))
                 .recover(cause -> {
                     if (cause instanceof EtcdException error && error.code() == GrpcStatus.UNIMPLEMENTED) {
@@ -271,11 +269,11 @@ final class Identities {
 
     /** Asks without credentials first, because etcd refuses an unknown token even while authentication is disabled. */
     private Future<Rights> probe(Object key, EtcdClient client, @Nullable Known last) {
-        return ProbedRights.read(
-                        new EtcdClient(vertx, new TokenBackend(users.clients(), ANONYMOUS)), InstanceRecord.INSTANCES)
+        EtcdClient anonymous = new EtcdClient(vertx, new TokenBackend(users.clients(), ANONYMOUS));
+        return ProbedRights.read(anonymous, InstanceRecord.INSTANCES)
                 .map(GrantedRights.UNLIMITED)
                 .recover(cause ->
-                        !StoreErrors.isDenied(cause) ? Future.failedFuture(cause) : probeUser(key, client, last));
+                        StoreErrors.isDenied(cause) ? probeUser(key, client, last) : Future.failedFuture(cause));
     }
 
     private Future<Rights> probeUser(Object key, EtcdClient client, @Nullable Known last) {

@@ -89,7 +89,7 @@ public final class Permit {
 
     /** Whether the caller may write every service that this agent can ever register. */
     public Future<Boolean> ownsAgent() {
-        return rights.user().equals(gate.agentName()) ? Future.succeededFuture(true) : ownsAll();
+        return rights.user().equals(gate.users.name()) ? Future.succeededFuture(true) : ownsAll();
     }
 
     /** Whether the caller may write all services, and so the nodes that they are on. */
@@ -127,7 +127,7 @@ public final class Permit {
                 .recover(cause -> {
                     if (cause instanceof RegistrationRefusedException refused && refused.isDenied()) {
                         gate.refusals().registered(service, refused.reason());
-                        String user = request.actsAsAgent() ? gate.agentName() : rights.user();
+                        String user = request.actsAsAgent() ? gate.users.name() : rights.user();
                         return Future.failedFuture(
                                 gate.refuse(request, 403, user, "Permission denied: " + refused.reason()));
                     }
@@ -137,7 +137,7 @@ public final class Permit {
 
     /** Returns the name of the caller, also if it acts as the user of this agent; empty without authentication. */
     public String userOrAgent() {
-        return user().isEmpty() && gate.isAuthenticationEnabled() ? gate.agentName() : user();
+        return user().isEmpty() && gate.isAuthenticationEnabled() ? gate.users.name() : user();
     }
 
     /** Returns a writer like {@link #write} that any thread may use. If the store denies both users, the caller is refused. */
@@ -165,8 +165,15 @@ public final class Permit {
                 + ": send a token of its owner; 'rollcall auth grant-service " + service + "' grants them";
     }
 
-    /** See {@link Gate#writeFor}. */
+    /**
+     * Writes as the user of this agent, and as the caller if that user may not.
+     *
+     * @param write gets the backend of each attempt
+     */
     public <T> Future<T> write(Function<Backend, Future<T>> write) {
-        return gate.writeFor(request.caller(), write);
+        return write.apply(gate.users.agent())
+                .recover(cause -> request.caller().hasCredentials() && StoreErrors.isDenied(cause)
+                        ? write.apply(new TokenBackend(gate.users.clients(), request.caller()))
+                        : Future.failedFuture(cause));
     }
 }

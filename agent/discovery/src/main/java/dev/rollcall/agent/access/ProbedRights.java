@@ -71,10 +71,6 @@ final class ProbedRights implements Rights {
         return probe(client, TxnParts.get(keys(prefix).request().setSerializable(true)));
     }
 
-    private Future<?> write(String prefix) {
-        return probe(client, TxnParts.delete(keys(prefix)));
-    }
-
     /** Both branches are checked, and only the empty one runs. */
     private static Future<?> probe(EtcdClient client, RequestOp op) {
         return client.txn(TxnRequest.newBuilder().addFailure(op).build());
@@ -137,8 +133,9 @@ final class ProbedRights implements Rights {
             probes.decrementAndGet();
             return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
-        Future<?> probe = (read ? read(client, question.prefix()) : write(question.prefix()))
-                .onComplete(ended -> probes.decrementAndGet());
+        String prefix = question.prefix();
+        Future<?> probe = read ? read(client, prefix) : probe(client, TxnParts.delete(keys(prefix)));
+        probe.onComplete(ended -> probes.decrementAndGet());
         Future<Boolean> answer = outcome(probe).onSuccess(allowed -> remember(question, allowed));
         return Identities.within(known == null ? Identities.TIMEOUT_MS : Identities.FALLBACK_MS, answer)
                 .recover(cause -> known == null ? Future.failedFuture(cause) : Future.succeededFuture(known.allowed()));

@@ -9,7 +9,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.DoubleSupplier;
 
 /** Metrics of the DNS listeners. */
 final class DnsMetrics {
@@ -35,7 +34,6 @@ final class DnsMetrics {
     private final Histogram seconds;
     final Counter truncated;
     final Counter dropped;
-    final Counter evicted;
     final Counter forwardingRefused;
 
     DnsMetrics(Metrics metrics) {
@@ -47,17 +45,9 @@ final class DnsMetrics {
         dropped = metrics.counter(
                 "rollcall_dns_dropped_total",
                 "DNS messages without a response: invalid queries, or responses dropped because the socket buffer was full.");
-        evicted = metrics.counter(
-                "rollcall_dns_tcp_connections_closed_total",
-                "TCP connections for DNS closed because of a limit or a timeout.");
         forwardingRefused = metrics.counter(
                 "rollcall_dns_forwards_refused_total",
                 "DNS queries for other zones rejected because too many were in flight.");
-    }
-
-    /** Registers a gauge whose value is read on each scrape. */
-    void gauge(String name, String help, DoubleSupplier value) {
-        metrics.gauge(name, help, value);
     }
 
     void responded(DnsRecordType type, DnsResponseCode code, long nanos) {
@@ -71,15 +61,12 @@ final class DnsMetrics {
     }
 
     private Counter counter(DnsRecordType type, DnsResponseCode code) {
-        boolean badVersion = code.equals(DnsResponseCode.BADVERS_OR_BADSIG);
         // Netty's text for a code is, for example, NoError(0).
-        String name = code.toString().replaceFirst("\\(.*", "").toUpperCase(Locale.ROOT);
-        return metrics.counter(
-                "rollcall_dns_queries_total",
-                "DNS queries with a response, over UDP, TCP and HTTP.",
-                "type",
-                TYPES.contains(type) ? type.name() : "other",
-                "rcode",
-                badVersion ? "BADVERS" : name);
+        String name = code.equals(DnsResponseCode.BADVERS_OR_BADSIG)
+                ? "BADVERS"
+                : code.toString().replaceFirst("\\(.*", "").toUpperCase(Locale.ROOT);
+        String typeName = TYPES.contains(type) ? type.name() : "other";
+        String help = "DNS queries with a response, over UDP, TCP and HTTP.";
+        return metrics.counter("rollcall_dns_queries_total", help, "type", typeName, "rcode", name);
     }
 }

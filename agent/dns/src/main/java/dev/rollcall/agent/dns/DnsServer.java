@@ -66,8 +66,8 @@ public final class DnsServer {
         Forwarder forwarder = forwarder("--dns-recursor", config.recursors(), counts);
         Forwarder fallback = forwarder("--dns-fallback", config.fallbacks(), counts);
         this.service = new DnsService(zone, forwarder, fallback, counts);
-        this.connections = new TcpConnections(maxConnections(), counts);
-        counts.gauge(
+        this.connections = new TcpConnections(maxConnections(), metrics);
+        metrics.gauge(
                 "rollcall_dns_forwards_pending",
                 "DNS queries for other zones that wait for a name server.",
                 () -> (forwarder == null ? 0 : forwarder.pending()) + (fallback == null ? 0 : fallback.pending()));
@@ -122,13 +122,12 @@ public final class DnsServer {
      * @param address null while it is unknown
      */
     public void setHostAddress(@Nullable String address) {
-        zone.setServerAddresses(
-                ownAddresses.isEmpty()
-                        ? List.of(
-                                address != null
-                                        ? address
-                                        : HostAddress.primary().orElse("127.0.0.1"))
-                        : ownAddresses);
+        if (ownAddresses.isEmpty()) {
+            String host = address != null ? address : HostAddress.primary().orElse("127.0.0.1");
+            zone.setServerAddresses(List.of(host));
+        } else {
+            zone.setServerAddresses(ownAddresses);
+        }
     }
 
     /** Opens the listeners. Fails with a message for the operator if an address cannot be used. */
@@ -138,17 +137,17 @@ public final class DnsServer {
 
     private Future<Void> listen(HostPort listen) {
         InetSocketAddress address = new InetSocketAddress(listen.host(), listen.port());
+        String failure = "cannot listen for DNS at " + listen + ": ";
         if (address.isUnresolved()) {
-            return Future.failedFuture(new IOException("cannot listen for DNS at " + listen
-                    + ": cannot resolve the host name; choose another --dns-listen"));
+            return Future.failedFuture(
+                    new IOException(failure + "cannot resolve the host name; choose another --dns-listen"));
         }
         // Bind TCP first: it always fails if the port is in use, whereas UDP ports can be shared with another process.
         return completion(bindTcp(address))
                 .compose(v -> completion(bindUdp(address)))
                 .onSuccess(v -> LOG.info("serving DNS on {} over UDP and TCP (--dns-listen)", listen))
-                .recover(e -> Future.failedFuture(new IOException(
-                        "cannot listen for DNS at " + listen + ": " + e.getMessage() + "; " + remedy(listen.port()),
-                        e)));
+                .recover(e -> Future.failedFuture(
+                        new IOException(failure + e.getMessage() + "; " + remedy(listen.port()), e)));
     }
 
     private static String remedy(int port) {
@@ -161,26 +160,23 @@ public final class DnsServer {
 
     private ChannelFuture bindUdp(InetSocketAddress address) {
         InetAddress host = address.getAddress();
+        int readBytes = DATAGRAM_BYTES * (Sockets.EPOLL ? DATAGRAMS_READ_AT_ONCE : 1);
+        Function<InetAddress, ChannelFuture> bindOwn = own -> bindUdp(new InetSocketAddress(own, address.getPort()));
         Bootstrap bootstrap = new Bootstrap()
                 .group(loop)
                 .channelFactory(() -> Sockets.datagram(host))
                 .option(ChannelOption.SO_REUSEADDR, true)
-                .option(
-                        ChannelOption.RECVBUF_ALLOCATOR,
-                        new FixedRecvByteBufAllocator(
-                                DATAGRAM_BYTES * (Sockets.isEpoll() ? DATAGRAMS_READ_AT_ONCE : 1)))
+                .option(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(readBytes))
                 .handler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel socket) {
                         if (host.isAnyLocalAddress()) {
-                            socket.pipeline()
-                                    .addLast(new WildcardSockets(
-                                            host, own -> bindUdp(new InetSocketAddress(own, address.getPort()))));
+                            socket.pipeline().addLast(new WildcardSockets(host, bindOwn));
                         }
                         socket.pipeline().addLast(new UdpHandler(service));
                     }
                 });
-        if (Sockets.isEpoll()) {
+        if (Sockets.EPOLL) {
             bootstrap.option(EpollChannelOption.MAX_DATAGRAM_PAYLOAD_SIZE, DATAGRAM_BYTES);
         }
         return bootstrap.bind(address);

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.dns;
 
+import dev.rollcall.agent.dns.Forwarder.Outcome;
 import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.dns.DnsResponse;
 import io.netty.bootstrap.Bootstrap;
@@ -19,6 +20,7 @@ import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * next server. A query that prefers TCP is sent over UDP only to a server that does not accept or keep the connection.
  */
 final class ForwardedQuery {
-    private static final int HEADER_BYTES = 12;
+    static final int HEADER_BYTES = 12;
     private static final int RECURSION_DESIRED = 0x0100;
     /** AD and CD, which are forwarded to the name server. */
     static final int DNSSEC_FLAGS = 0x0030;
@@ -46,7 +48,7 @@ final class ForwardedQuery {
     private final boolean prefersTcp;
     private final int id;
     private final Consumer<InetSocketAddress> onTimeout;
-    private final Forwarder.Outcome outcome;
+    private final Outcome outcome;
     private int attempt;
     private @Nullable Channel channel;
     private @Nullable ScheduledFuture<?> timeout;
@@ -58,25 +60,20 @@ final class ForwardedQuery {
     /**
      * The name servers of a query.
      *
+     * @param random chooses the ids of queries
      * @param attempts number of attempts in all; they use the servers in turn
      * @param timeoutMs of each attempt
      */
-    record Route(List<InetSocketAddress> servers, int attempts, int timeoutMs) {}
+    record Route(EventLoop loop, Random random, List<InetSocketAddress> servers, int attempts, int timeoutMs) {}
 
     /** @param onTimeout called with the server of each attempt that times out */
     ForwardedQuery(
-            EventLoop loop,
-            Route route,
-            DnsQuery query,
-            boolean prefersTcp,
-            int id,
-            Consumer<InetSocketAddress> onTimeout,
-            Forwarder.Outcome outcome) {
-        this.loop = loop;
+            Route route, DnsQuery query, boolean prefersTcp, Consumer<InetSocketAddress> onTimeout, Outcome outcome) {
+        this.loop = route.loop();
         this.route = route;
         this.query = query;
         this.prefersTcp = prefersTcp;
-        this.id = id;
+        this.id = route.random().nextInt(1 << 16);
         this.onTimeout = onTimeout;
         this.outcome = outcome;
     }

@@ -38,17 +38,14 @@ final class Forwarder {
 
     private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
     private static final int MIN_ATTEMPTS = 3;
-    private static final int HEADER_BYTES = 12;
 
-    private final EventLoop loop;
     private final String flag;
     private final ForwardedQuery.Route route;
     private final DnsMetrics metrics;
-    private final SecureRandom random = new SecureRandom();
     private final AtomicInteger pending = new AtomicInteger();
 
     // Confined to the event loop.
-    private final LoopProbes probes;
+    private final LoopProbes probes = new LoopProbes();
     private final Map<Key, SharedQuery> inFlight = new HashMap<>();
     /**
      * Queries that have just timed out (RFC 9520). They are not forwarded, because a server in a loop may repeat one after
@@ -65,29 +62,22 @@ final class Forwarder {
     private record Key(String name, int type, int dnsClass, int flags, boolean edns, boolean dnssecOk, boolean tcp) {
         static Key of(DnsQuery query, boolean tcp) {
             DnsQuery.Edns edns = query.edns();
-            return new Key(
-                    query.name(),
-                    query.type().intValue(),
-                    query.question()[query.question().length - 1],
-                    query.flags() & ForwardedQuery.DNSSEC_FLAGS,
-                    edns != null,
-                    edns != null && edns.dnssecOk(),
-                    tcp);
+            int dnsClass = query.question()[query.question().length - 1];
+            int flags = query.flags() & ForwardedQuery.DNSSEC_FLAGS;
+            boolean dnssecOk = edns != null && edns.dnssecOk();
+            return new Key(query.name(), query.type().intValue(), dnsClass, flags, edns != null, dnssecOk, tcp);
         }
     }
 
     /** @param flag names the servers in the log */
     Forwarder(EventLoop loop, String flag, List<HostPort> servers, int attemptTimeoutMs, DnsMetrics metrics) {
         this.flag = flag;
-        this.loop = loop;
-        this.route = new ForwardedQuery.Route(
-                servers.stream()
-                        .map(server -> new InetSocketAddress(server.host(), server.port()))
-                        .toList(),
-                Math.max(MIN_ATTEMPTS, servers.size()),
-                attemptTimeoutMs);
+        List<InetSocketAddress> addresses = servers.stream()
+                .map(server -> new InetSocketAddress(server.host(), server.port()))
+                .toList();
+        int attempts = Math.max(MIN_ATTEMPTS, servers.size());
+        this.route = new ForwardedQuery.Route(loop, new SecureRandom(), addresses, attempts, attemptTimeoutMs);
         this.metrics = metrics;
-        this.probes = new LoopProbes(loop, random, attemptTimeoutMs);
     }
 
     int pending() {
@@ -106,10 +96,11 @@ final class Forwarder {
             outcome.complete(null);
             return;
         }
-        loop.execute(() -> start(query, tcp, response -> {
-            pending.decrementAndGet();
-            outcome.complete(response);
-        }));
+        route.loop()
+                .execute(() -> start(query, tcp, response -> {
+                    pending.decrementAndGet();
+                    outcome.complete(response);
+                }));
     }
 
     private void start(DnsQuery query, boolean tcp, Outcome outcome) {
@@ -121,8 +112,7 @@ final class Forwarder {
         SharedQuery shared = inFlight.computeIfAbsent(key, missing -> new SharedQuery(key, query));
         shared.outcomes.add(outcome);
         if (shared.outcomes.size() == 1) {
-            int id = random.nextInt(1 << 16);
-            new ForwardedQuery(loop, route, query, tcp, id, shared::attemptTimedOut, shared::complete).tryNext();
+            new ForwardedQuery(route, query, tcp, shared::attemptTimedOut, shared::complete).tryNext();
         }
     }
 
@@ -140,7 +130,7 @@ final class Forwarder {
 
         void attemptTimedOut(InetSocketAddress server) {
             hadTimeout = true;
-            probes.send(server, query);
+            probes.send(route, server, query);
         }
 
         void complete(@Nullable ByteBuf response) {
@@ -151,7 +141,7 @@ final class Forwarder {
             if (response == null && hadTimeout) {
                 timedOut.add(key);
                 long holdMs = (long) route.attempts() * route.timeoutMs();
-                var unused = loop.schedule(() -> timedOut.remove(key), holdMs, TimeUnit.MILLISECONDS);
+                var unused = route.loop().schedule(() -> timedOut.remove(key), holdMs, TimeUnit.MILLISECONDS);
             }
             outcomes.forEach(outcome -> outcome.complete(response));
         }
@@ -166,7 +156,7 @@ final class Forwarder {
         if (response.readableBytes() <= limit) {
             out.writeBytes(response, response.readerIndex(), response.readableBytes());
             // The question of a shared query may differ in upper and lower case.
-            out.setBytes(start + HEADER_BYTES, query.question());
+            out.setBytes(start + ForwardedQuery.HEADER_BYTES, query.question());
         } else {
             DnsAnswer empty = DnsAnswer.error(DnsResponseCode.NOERROR, query.name(), query.type());
             DnsResponse.write(query, empty, true, limit, out);

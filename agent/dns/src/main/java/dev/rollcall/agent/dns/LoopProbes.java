@@ -1,14 +1,13 @@
 package dev.rollcall.agent.dns;
 
+import dev.rollcall.agent.dns.ForwardedQuery.Route;
 import dev.rollcall.registry.dns.DnsQuery;
-import io.netty.channel.EventLoop;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,31 +23,20 @@ final class LoopProbes {
 
     private static final int MAX_NAME = 254;
 
-    private final EventLoop loop;
-    private final Random random;
-    private final int timeoutMs;
     private final Map<InetSocketAddress, String> sent = new HashMap<>();
     /** Servers repeat a query that fails. */
     private String lastLogged = "";
 
-    LoopProbes(EventLoop loop, Random random, int timeoutMs) {
-        this.loop = loop;
-        this.random = random;
-        this.timeoutMs = timeoutMs;
-    }
-
     /** Probes a server that has not responded to a query. */
-    void send(InetSocketAddress server, DnsQuery query) {
-        String name = HexFormat.of().toHexDigits(random.nextLong()) + "."
+    void send(Route route, InetSocketAddress server, DnsQuery query) {
+        String name = HexFormat.of().toHexDigits(route.random().nextLong()) + "."
                 + query.name().replaceFirst("^\\.$", "");
         if (name.length() > MAX_NAME || name.contains("\\") || sent.putIfAbsent(server, name) != null) {
             return;
         }
-        var unused = loop.schedule(() -> sent.remove(server), INTERVAL_SECONDS, TimeUnit.SECONDS);
-        ForwardedQuery.Route once = new ForwardedQuery.Route(List.of(server), 1, timeoutMs);
-        new ForwardedQuery(
-                        loop, once, query.withName(name), false, random.nextInt(1 << 16), silent -> {}, response -> {})
-                .tryNext();
+        var unused = route.loop().schedule(() -> sent.remove(server), INTERVAL_SECONDS, TimeUnit.SECONDS);
+        Route once = new Route(route.loop(), route.random(), List.of(server), 1, route.timeoutMs());
+        new ForwardedQuery(once, query.withName(name), false, silent -> {}, response -> {}).tryNext();
     }
 
     /** Whether a query is a probe of this agent. If so, logs the loop. */

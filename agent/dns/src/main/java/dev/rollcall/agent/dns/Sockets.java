@@ -23,7 +23,7 @@ import java.net.InetAddress;
  * Creates sockets with the native epoll transport if available, which reads and writes many datagrams per system call.
  */
 final class Sockets {
-    private static final boolean EPOLL = Epoll.isAvailable();
+    static final boolean EPOLL = Epoll.isAvailable();
 
     private Sockets() {}
 
@@ -33,10 +33,6 @@ final class Sockets {
                 1,
                 new DefaultThreadFactory("rollcall-dns", true),
                 EPOLL ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
-    }
-
-    static boolean isEpoll() {
-        return EPOLL;
     }
 
     /**

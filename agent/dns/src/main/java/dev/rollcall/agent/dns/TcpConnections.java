@@ -1,5 +1,7 @@
 package dev.rollcall.agent.dns;
 
+import dev.rollcall.agent.metrics.Counter;
+import dev.rollcall.agent.metrics.Metrics;
 import io.netty.channel.Channel;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -7,13 +9,15 @@ import java.util.Set;
 /** Open TCP connections, ordered by last activity. Confined to the event loop, except for {@link #size}. */
 final class TcpConnections {
     private final int max;
-    private final DnsMetrics metrics;
+    private final Counter evicted;
     private final Set<Channel> byActivity = new LinkedHashSet<>();
     private volatile int size;
 
-    TcpConnections(int max, DnsMetrics metrics) {
+    TcpConnections(int max, Metrics metrics) {
         this.max = max;
-        this.metrics = metrics;
+        this.evicted = metrics.counter(
+                "rollcall_dns_tcp_connections_closed_total",
+                "TCP connections for DNS closed because of a limit or a timeout.");
         metrics.gauge("rollcall_dns_tcp_connections", "Open TCP connections for DNS.", () -> size);
     }
 
@@ -22,8 +26,7 @@ final class TcpConnections {
         if (byActivity.size() >= max) {
             Channel leastActive = byActivity.iterator().next();
             byActivity.remove(leastActive);
-            var unused = leastActive.close();
-            evicted();
+            evict(leastActive);
         }
         byActivity.add(connection);
         size = byActivity.size();
@@ -40,8 +43,9 @@ final class TcpConnections {
         size = byActivity.size();
     }
 
-    /** Counts a connection that is closed because it is idle, does not read, or sends invalid messages. */
-    void evicted() {
-        metrics.evicted.increment();
+    /** Closes and counts a connection because it is idle, does not read, or sends invalid messages. */
+    void evict(Channel connection) {
+        evicted.increment();
+        var unused = connection.close();
     }
 }

@@ -49,8 +49,7 @@ final class TcpHandler extends SimpleChannelInboundHandler<ByteBuf> {
         DnsQuery query = DnsQuery.read(message);
         if (query == null) {
             service.dropped();
-            connections.evicted();
-            var unused = context.close();
+            connections.evict(context.channel());
             return;
         }
         inFlight++;
@@ -82,8 +81,7 @@ final class TcpHandler extends SimpleChannelInboundHandler<ByteBuf> {
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof IdleStateEvent) {
-            connections.evicted();
-            var unused = context.close();
+            connections.evict(context.channel());
         }
     }
 

@@ -44,10 +44,10 @@ final class WildcardSockets extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-        if (Sockets.isEpoll()) {
+        if (Sockets.EPOLL) {
             context.channel().config().setOption(EpollChannelOption.IP_RECVORIGDSTADDR, true);
         }
-        if (ipv6 || !Sockets.isEpoll()) {
+        if (ipv6 || !Sockets.EPOLL) {
             var unused = context.executor().scheduleWithFixedDelay(this::openListed, 0, LIST_SECONDS, TimeUnit.SECONDS);
         }
     }
@@ -74,7 +74,7 @@ final class WildcardSockets extends ChannelInboundHandlerAdapter {
         try {
             NetworkInterface.networkInterfaces()
                     .flatMap(NetworkInterface::inetAddresses)
-                    .filter(address -> address instanceof Inet4Address ? !Sockets.isEpoll() : ipv6)
+                    .filter(address -> address instanceof Inet4Address ? !Sockets.EPOLL : ipv6)
                     // A host has a link-local address for each of its containers.
                     .sorted(Comparator.comparing(InetAddress::isLinkLocalAddress))
                     .limit(MAX_LISTED)

@@ -108,24 +108,21 @@ final class Assignments {
             weights[i] = shares[i] > 0 ? shares[i] : endpoints.get(i).weight();
             totals[priority(shares[i])] += (double) weights[i];
         }
+        ClusterLoadAssignment.Builder assignment = ClusterLoadAssignment.newBuilder();
         Map<Locality, LocalityEndpoints.Builder> localities = new LinkedHashMap<>();
         for (int i = 0; i < shares.length; i++) {
             Endpoint endpoint = endpoints.get(i);
             int priority = priority(shares[i]);
             double scale = Math.min(1, (double) MAX_TOTAL / totals[priority]);
             int weight = (int) Math.max(1, Math.round((double) weights[i] * scale));
+            Locality.Builder builder = Locality.newBuilder().setZone(endpoint.zone());
+            Locality locality = builder.setSubZone(endpoint.group()).build();
             LocalityEndpoints.Builder group = localities.computeIfAbsent(
-                    Locality.newBuilder()
-                            .setZone(endpoint.zone())
-                            .setSubZone(endpoint.group())
-                            .build(),
-                    locality ->
-                            LocalityEndpoints.newBuilder().setLocality(locality).setPriority(priority));
+                    locality,
+                    key -> assignment.addEndpointsBuilder().setLocality(key).setPriority(priority));
             group.setLoadBalancingWeight(weight(group.getLoadBalancingWeight().getValue() + weight))
                     .addLbEndpoints(encode(endpoint, weight));
         }
-        ClusterLoadAssignment.Builder assignment = ClusterLoadAssignment.newBuilder();
-        localities.values().forEach(assignment::addEndpoints);
         return assignment.build().toByteString();
     }
 
@@ -134,16 +131,10 @@ final class Assignments {
     }
 
     private static LbEndpoint encode(Endpoint endpoint, int weight) {
-        LbEndpoint.SocketAddress socket = LbEndpoint.SocketAddress.newBuilder()
-                .setAddress(endpoint.address())
-                .setPortValue(endpoint.port())
-                .build();
-        return LbEndpoint.newBuilder()
-                .setEndpoint(LbEndpoint.Endpoint.newBuilder()
-                        .setAddress(LbEndpoint.Address.newBuilder().setSocketAddress(socket)))
-                .setHealthStatus(HEALTHY)
-                .setLoadBalancingWeight(weight(weight))
-                .build();
+        LbEndpoint.Builder encoded = LbEndpoint.newBuilder().setHealthStatus(HEALTHY);
+        var socket = encoded.getEndpointBuilder().getAddressBuilder().getSocketAddressBuilder();
+        socket.setAddress(endpoint.address()).setPortValue(endpoint.port());
+        return encoded.setLoadBalancingWeight(weight(weight)).build();
     }
 
     private static Weight weight(int value) {

@@ -5,8 +5,6 @@ import dev.rollcall.registry.table.Targets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
-import java.util.function.LongConsumer;
 
 /** The sources that the streams of one event loop share. Confined to that loop. */
 final class Feeds {
@@ -14,19 +12,12 @@ final class Feeds {
     private static final int FEED_BYTES = 1_000;
 
     private final Map<List<Target>, ServiceFeed> feeds = new HashMap<>();
-    private final Function<List<Target>, ServiceFeed> create;
-    private final ServiceDirectory directory;
-    private final LongConsumer reserve;
+    private final XdsService xds;
+    final ServiceDirectory directory;
 
-    /** @param reserve see {@link XdsService#reserve} */
-    Feeds(Function<List<Target>, ServiceFeed> create, ServiceDirectory directory, LongConsumer reserve) {
-        this.create = create;
+    Feeds(XdsService xds, ServiceDirectory directory) {
+        this.xds = xds;
         this.directory = directory;
-        this.reserve = reserve;
-    }
-
-    ServiceDirectory directory() {
-        return directory;
     }
 
     /**
@@ -36,11 +27,11 @@ final class Feeds {
     ServiceFeed follow(List<Target> candidates, Runnable listener) {
         ServiceFeed feed = feeds.get(candidates);
         if (feed == null) {
-            reserve.accept(FEED_BYTES);
+            xds.reserve(FEED_BYTES);
             try {
-                feed = create.apply(candidates);
+                feed = xds.newFeed(candidates);
             } catch (Targets.LimitException e) {
-                reserve.accept(-FEED_BYTES);
+                xds.reserve(-FEED_BYTES);
                 throw e;
             }
             feeds.put(candidates, feed);
@@ -53,7 +44,7 @@ final class Feeds {
         ServiceFeed feed = feeds.get(candidates);
         if (feed != null && feed.remove(listener)) {
             feeds.remove(candidates);
-            reserve.accept(-FEED_BYTES);
+            xds.reserve(-FEED_BYTES);
         }
     }
 }

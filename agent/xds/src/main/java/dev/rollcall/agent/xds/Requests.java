@@ -48,10 +48,8 @@ final class Requests {
             DiscoveryRequest request = PARSER.parseFrom(message);
             for (String name : request.getResourceNamesList()) {
                 if (name.isEmpty() || name.length() > MAX_NAME_LENGTH) {
-                    throw new RefusedException(
-                            GrpcStatus.INVALID_ARGUMENT,
-                            "a resource name must have 1 to " + MAX_NAME_LENGTH
-                                    + " characters: use the name of a service");
+                    String rule = "a resource name must have 1 to " + MAX_NAME_LENGTH + " characters";
+                    throw new RefusedException(GrpcStatus.INVALID_ARGUMENT, rule + ": use the name of a service");
                 }
             }
             return request;
@@ -72,9 +70,8 @@ final class Requests {
 
     static void requireFewNames(int names) {
         if (names > MAX_NAMES) {
-            throw new RefusedException(
-                    GrpcStatus.RESOURCE_EXHAUSTED,
-                    "a stream can follow at most " + MAX_NAMES + " services: name those that the client needs");
+            String rule = "a stream can follow at most " + MAX_NAMES + " services";
+            throw new RefusedException(GrpcStatus.RESOURCE_EXHAUSTED, rule + ": name those that the client needs");
         }
     }
 

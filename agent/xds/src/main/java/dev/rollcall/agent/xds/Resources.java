@@ -13,6 +13,7 @@ import dev.rollcall.agent.xds.XdsProto.Listener;
 final class Resources {
     private static final int DISCOVERY_BY_EDS = 3;
     private static final String PROTOCOL_OPTIONS = "extensions.upstreams.http.v3.HttpProtocolOptions";
+    private static final String MANAGER = "extensions.filters.network.http_connection_manager.v3.HttpConnectionManager";
     private static final Empty EMPTY = Empty.getDefaultInstance();
 
     /** Envoy has no panic mode for it, uses new weights at once, and drops a removed instance even while its own check of it passes. */
@@ -29,21 +30,14 @@ final class Resources {
     private Resources() {}
 
     static Any listener(String name) {
-        HttpConnectionManager.Route route = HttpConnectionManager.Route.newBuilder()
-                .setMatch(HttpConnectionManager.RouteMatch.newBuilder().setPrefix(""))
-                .setRoute(HttpConnectionManager.RouteAction.newBuilder().setCluster(name))
-                .build();
-        HttpConnectionManager manager = HttpConnectionManager.newBuilder()
-                .setRouteConfig(HttpConnectionManager.RouteConfiguration.newBuilder()
-                        .addVirtualHosts(HttpConnectionManager.VirtualHost.newBuilder()
-                                .addDomains("*")
-                                .addRoutes(route)))
-                .addHttpFilters(HttpConnectionManager.HttpFilter.newBuilder()
-                        .setName("router")
-                        .setTypedConfig(extension("extensions.filters.http.router.v3.Router", ByteString.EMPTY)))
-                .build();
-        Any api = extension(
-                "extensions.filters.network.http_connection_manager.v3.HttpConnectionManager", manager.toByteString());
+        HttpConnectionManager.Builder manager = HttpConnectionManager.newBuilder();
+        var host = manager.getRouteConfigBuilder().addVirtualHostsBuilder().addDomains("*");
+        HttpConnectionManager.Route.Builder route = host.addRoutesBuilder();
+        route.getMatchBuilder().setPrefix("");
+        route.getRouteBuilder().setCluster(name);
+        Any router = extension("extensions.filters.http.router.v3.Router", ByteString.EMPTY);
+        manager.addHttpFiltersBuilder().setName("router").setTypedConfig(router);
+        Any api = extension(MANAGER, manager.build().toByteString());
         Listener.Builder listener = Listener.newBuilder().setName(name);
         listener.setApiListener(Listener.ApiListener.newBuilder().setApiListener(api));
         return ResourceType.LISTENER.pack(listener.build().toByteString());
@@ -72,9 +66,7 @@ final class Resources {
     }
 
     private static Any extension(String type, ByteString value) {
-        return Any.newBuilder()
-                .setTypeUrl(ResourceType.URL_PREFIX + type)
-                .setValue(value)
-                .build();
+        String url = ResourceType.URL_PREFIX + type;
+        return Any.newBuilder().setTypeUrl(url).setValue(value).build();
     }
 }

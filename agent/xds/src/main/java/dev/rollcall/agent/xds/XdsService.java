@@ -9,12 +9,14 @@ import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.xds.Requests.RefusedException;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.net.heap.HeapPool;
+import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.Lookup;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -73,14 +75,14 @@ public final class XdsService implements CallHandler {
     private Feeds feedsOf(Context context) {
         Feeds feeds = context.get(this);
         if (feeds == null) {
-
-            feeds = new Feeds(
-                    candidates -> new ServiceFeed(candidates, vertx, lookup, hosts::resolveName),
-                    new ServiceDirectory(vertx, catalog, limits),
-                    this::reserve);
+            feeds = new Feeds(this, new ServiceDirectory(vertx, catalog, limits));
             context.put(this, feeds);
         }
         return feeds;
+    }
+
+    ServiceFeed newFeed(List<Target> candidates) {
+        return new ServiceFeed(candidates, vertx, lookup, hosts::resolveName);
     }
 
     public int streams() {

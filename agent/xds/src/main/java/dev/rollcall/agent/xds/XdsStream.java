@@ -227,16 +227,16 @@ final class XdsStream implements CallListener {
             readable = null;
             sentClusters = Map.of();
             if (wanted) {
-                feeds.directory().add(directoryListener);
+                feeds.directory.add(directoryListener);
             } else {
-                feeds.directory().remove(directoryListener);
+                feeds.directory.remove(directoryListener);
             }
         }
         return changed && wanted;
     }
 
     private @Nullable Map<String, Listed> listed() {
-        return wildcards.contains(ResourceType.CLUSTER) ? feeds.directory().services() : null;
+        return wildcards.contains(ResourceType.CLUSTER) ? feeds.directory.services() : null;
     }
 
     private void reserve() {
@@ -470,13 +470,9 @@ final class XdsStream implements CallListener {
         xds.responded();
         int count = resources.size();
         LOG.debug("xds: stream {}: response for {} with {} resources, nonce '{}'", streamId, type, count, number);
-        call.send(DiscoveryResponse.newBuilder()
-                .setVersionInfo(number)
-                .setNonce(number)
-                .setTypeUrl(type.url())
-                .addAllResources(resources)
-                .build()
-                .toByteArray());
+        DiscoveryResponse.Builder response = DiscoveryResponse.newBuilder().setTypeUrl(type.url());
+        response.setVersionInfo(number).setNonce(number).addAllResources(resources);
+        call.send(response.build().toByteArray());
     }
 
     /** The client still gets changes, so that a tool can send one request and read. */
@@ -489,7 +485,7 @@ final class XdsStream implements CallListener {
         context.owner().cancelTimer(recheckTimer);
         context.owner().cancelTimer(resumeTimer);
         watches.values().forEach(Watch::close);
-        feeds.directory().remove(directoryListener);
+        feeds.directory.remove(directoryListener);
         xds.ended(reservedBytes);
     }
 }

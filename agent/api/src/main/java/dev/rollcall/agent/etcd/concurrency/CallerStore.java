@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Access to the store in the name of a client, with at most one watch at a time. Confined to the event loop of the call. */
 final class CallerStore {
+    static final String NOT_LEADER = "election: not leader";
     private static final ByteString SEPARATOR = ByteString.copyFromUtf8("/");
     private static final long LEASE_SECONDS = 60;
     private static final long FIRST_BACKOFF_MS = 20;
@@ -76,9 +77,13 @@ final class CallerStore {
 
     /** Deletes a key unless it was deleted, and maybe created again, in the meantime. */
     Future<TxnResponse> deleteIfCreatedAt(ByteString key, long revision) {
-        return txn(TxnRequest.newBuilder()
-                .addCompare(TxnParts.createdAt(key, revision))
-                .addSuccess(TxnParts.delete(key)));
+        return txn(TxnParts.when(TxnParts.createdAt(key, revision), TxnParts.delete(key)));
+    }
+
+    /** Changes the value of a candidate's key, unless the key was deleted in the meantime. */
+    Future<TxnResponse> proclaim(ByteString key, long created, ByteString value, long lease) {
+        return txn(TxnParts.when(TxnParts.createdAt(key, created), TxnParts.put(key, value, lease)))
+                .compose(txn -> txn.getSucceeded() ? Future.succeededFuture(txn) : Future.failedFuture(NOT_LEADER));
     }
 
     Future<DeleteRangeResponse> delete(ByteString key) {
@@ -104,28 +109,26 @@ final class CallerStore {
             Runnable interrupted,
             Consumer<Throwable> failed) {
         endWatch();
-        ClientWatchStream opened = new ClientWatchStream(
-                new WatchListener() {
-                    @Override
-                    public void events(long revision, List<Event> received) {
-                        backoff.reset();
-                        events.accept(received);
-                    }
+        WatchListener listener = new WatchListener() {
+            @Override
+            public void events(long revision, List<Event> received) {
+                backoff.reset();
+                events.accept(received);
+            }
 
-                    @Override
-                    public void compacted(long compactRevision) {
-                        interrupted.run();
-                    }
+            @Override
+            public void compacted(long compactRevision) {
+                interrupted.run();
+            }
 
-                    @Override
-                    public void closed(Throwable cause) {
-                        retry(cause, interrupted, failed);
-                    }
-                },
-                fromRevision);
-        watch = opened;
+            @Override
+            public void closed(Throwable cause) {
+                retry(cause, interrupted, failed);
+            }
+        };
+        watch = new ClientWatchStream(listener, fromRevision);
         // A watch at a partitioned member would never end.
-        opened.begin(backend, keys, new CallContext(context.caller(), true, 0));
+        watch.begin(backend, keys, new CallContext(context.caller(), true, 0));
     }
 
     /**
@@ -156,9 +159,9 @@ final class CallerStore {
         return name.concat(SEPARATOR);
     }
 
-    /** Selects the key with a prefix that was created first (ASCEND) or last (DESCEND). */
-    static RangeRequest.Builder byCreation(ByteString prefix, SortOrder order) {
-        RangeRequest.Builder keys = KeyRange.prefix(prefix).request();
+    /** Selects the key of a lock or election that was created first (ASCEND) or last (DESCEND). */
+    static RangeRequest.Builder byCreation(ByteString name, SortOrder order) {
+        RangeRequest.Builder keys = KeyRange.prefix(prefix(name)).request();
         return keys.setSortTarget(SortTarget.CREATE).setSortOrder(order).setLimit(1);
     }
 }

@@ -1,10 +1,25 @@
 package dev.rollcall.agent.etcd.concurrency;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.LeaderKey;
+import dev.rollcall.storage.api.LeaderRequest;
+import dev.rollcall.storage.api.LeaderResponse;
+import dev.rollcall.storage.api.ProclaimRequest;
+import dev.rollcall.storage.api.ProclaimResponse;
+import dev.rollcall.storage.api.RangeRequest.SortOrder;
+import dev.rollcall.storage.api.ResignRequest;
+import dev.rollcall.storage.api.ResignResponse;
+import dev.rollcall.storage.api.UnlockRequest;
+import dev.rollcall.storage.api.UnlockResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 
@@ -14,15 +29,15 @@ import io.vertx.core.Vertx;
  * themselves. Source: etcd, {@code client/v3/concurrency}.
  */
 public record ConcurrencyBackend(Vertx vertx, Backend backend) implements Backend {
+    private static final String MISSING_LEADER = "\"leader\" field must be provided";
 
     @Override
     public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
         return switch (method) {
-            case UNLOCK, PROCLAIM, LEADER, RESIGN ->
-                new ShortCalls(new CallerStore(vertx, backend, context))
-                        .call(method, request)
-                        .map(response -> response.build().toByteArray())
-                        .recover(error -> Future.failedFuture(CallerStore.asUnknown(error)));
+            case UNLOCK -> encoded(unlock(store(context), Requests.parse(UnlockRequest.parser(), request)));
+            case LEADER -> encoded(leader(store(context), Requests.parse(LeaderRequest.parser(), request)));
+            case PROCLAIM -> encoded(proclaim(store(context), Requests.parse(ProclaimRequest.parser(), request)));
+            case RESIGN -> encoded(resign(store(context), Requests.parse(ResignRequest.parser(), request)));
             default -> backend.unary(method, request, context);
         };
     }
@@ -38,7 +53,49 @@ public record ConcurrencyBackend(Vertx vertx, Backend backend) implements Backen
 
     /** Without the client's timeout, which ends the whole call and not its parts. */
     private CallerStore longLived(CallContext context) {
-        CallContext untimed = new CallContext(context.caller(), context.requireLeader(), 0);
-        return new CallerStore(vertx, backend, untimed);
+        return store(new CallContext(context.caller(), context.requireLeader(), 0));
+    }
+
+    private CallerStore store(CallContext context) {
+        return new CallerStore(vertx, backend, context);
+    }
+
+    private static Future<byte[]> encoded(Future<MessageLite.Builder> response) {
+        return response.map(message -> message.build().toByteArray())
+                .recover(error -> Future.failedFuture(CallerStore.asUnknown(error)));
+    }
+
+    private static Future<MessageLite.Builder> unlock(CallerStore store, UnlockRequest request) {
+        return store.delete(request.getKey())
+                .map(deleted -> UnlockResponse.newBuilder().setHeader(deleted.getHeader()));
+    }
+
+    private static Future<MessageLite.Builder> leader(CallerStore store, LeaderRequest request) {
+        ByteString name = request.getName();
+        return store.range(CallerStore.byCreation(name, SortOrder.ASCEND)).map(found -> {
+            if (found.getKvsCount() == 0) {
+                throw new EtcdException(GrpcStatus.UNKNOWN, "election: no leader");
+            }
+            return LeaderResponse.newBuilder().setHeader(found.getHeader()).setKv(found.getKvs(0));
+        });
+    }
+
+    private static Future<MessageLite.Builder> proclaim(CallerStore store, ProclaimRequest request) {
+        if (!request.hasLeader()) {
+            return Future.failedFuture(MISSING_LEADER);
+        }
+        LeaderKey leader = request.getLeader();
+        return store.lease(leader.getLease())
+                .compose(lease -> store.proclaim(leader.getKey(), leader.getRev(), request.getValue(), lease))
+                .map(response -> ProclaimResponse.newBuilder().setHeader(response.getHeader()));
+    }
+
+    private static Future<MessageLite.Builder> resign(CallerStore store, ResignRequest request) {
+        if (!request.hasLeader()) {
+            return Future.failedFuture(MISSING_LEADER);
+        }
+        LeaderKey leader = request.getLeader();
+        return store.deleteIfCreatedAt(leader.getKey(), leader.getRev())
+                .map(response -> ResignResponse.newBuilder().setHeader(response.getHeader()));
     }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class LeaderObserver implements StreamCall {
     private final CallerStore store;
     private final StreamSink sink;
-    private ByteString prefix = ByteString.EMPTY;
+    private ByteString name = ByteString.EMPTY;
     private ResponseHeader header = ResponseHeader.getDefaultInstance();
     /** Waits until the client reads. */
     private @Nullable LeaderResponse unsent;
@@ -41,8 +41,7 @@ final class LeaderObserver implements StreamCall {
     public void message(byte[] message) {
         if (!begun) {
             begun = true;
-            prefix = CallerStore.prefix(
-                    Requests.parse(LeaderRequest.parser(), message).getName());
+            name = Requests.parse(LeaderRequest.parser(), message).getName();
             findLeader();
         }
     }
@@ -53,7 +52,7 @@ final class LeaderObserver implements StreamCall {
     }
 
     private void findLeader() {
-        store.range(CallerStore.byCreation(prefix, SortOrder.ASCEND)).onComplete(this::found, cause -> {
+        store.range(CallerStore.byCreation(name, SortOrder.ASCEND)).onComplete(this::found, cause -> {
             if (header.getRevision() == 0) {
                 fail(cause);
             } else {
@@ -70,7 +69,7 @@ final class LeaderObserver implements StreamCall {
         if (response.getKvsCount() > 0) {
             follow(response.getKvs(0), header.getRevision());
         } else {
-            watch(KeyRange.prefix(prefix), header.getRevision(), this::candidatesChanged);
+            watch(KeyRange.prefix(CallerStore.prefix(name)), header.getRevision(), this::candidatesChanged);
         }
     }
 

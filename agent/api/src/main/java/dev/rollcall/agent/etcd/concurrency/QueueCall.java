@@ -22,7 +22,6 @@ import dev.rollcall.storage.api.RangeRequest.SortOrder;
 import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.ResponseHeader;
-import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
 import io.vertx.core.Future;
 import java.util.List;
@@ -40,7 +39,6 @@ final class QueueCall implements StreamCall {
     private final CallerStore store;
     private final StreamSink sink;
     private ByteString name = ByteString.EMPTY;
-    private ByteString prefix = ByteString.EMPTY;
     private ByteString key = ByteString.EMPTY;
     private ByteString value = ByteString.EMPTY;
     private long lease;
@@ -82,11 +80,10 @@ final class QueueCall implements StreamCall {
 
     private void begin(ByteString ofQueue, long requestedLease) {
         name = ofQueue;
-        prefix = CallerStore.prefix(ofQueue);
         store.lease(requestedLease)
                 .compose(granted -> {
                     lease = granted;
-                    key = prefix.concat(ByteString.copyFromUtf8(Long.toString(granted, 16)));
+                    key = CallerStore.prefix(name).concat(ByteString.copyFromUtf8(Long.toString(granted, 16)));
                     return ended ? Future.failedFuture("cancelled") : enter();
                 })
                 .onComplete(this::entered, this::fail);
@@ -95,10 +92,8 @@ final class QueueCall implements StreamCall {
     /** Creates the key, or finds the one that an earlier call with the same lease has created. */
     private Future<TxnResponse> enter() {
         RequestOp owner =
-                TxnParts.get(CallerStore.byCreation(prefix, SortOrder.ASCEND).setKeysOnly(true));
-        return store.txn(TxnRequest.newBuilder()
-                .addCompare(TxnParts.createdAt(key, 0))
-                .addSuccess(TxnParts.put(key, value, lease))
+                TxnParts.get(CallerStore.byCreation(name, SortOrder.ASCEND).setKeysOnly(true));
+        return store.txn(TxnParts.when(TxnParts.createdAt(key, 0), TxnParts.put(key, value, lease))
                 .addSuccess(owner)
                 .addFailure(TxnParts.get(RangeRequest.newBuilder().setKey(key)))
                 .addFailure(owner));
@@ -117,8 +112,7 @@ final class QueueCall implements StreamCall {
         } else if (method == EtcdMethod.CAMPAIGN
                 && existing != null
                 && !existing.getValue().equals(value)) {
-            ShortCalls.proclaim(store, key, created, value, lease)
-                    .onComplete(proclaimed -> takeTurn(response), this::fail);
+            store.proclaim(key, created, value, lease).onComplete(proclaimed -> takeTurn(response), this::fail);
         } else {
             takeTurn(response);
         }
@@ -137,7 +131,7 @@ final class QueueCall implements StreamCall {
         if (ended) {
             return;
         }
-        RangeRequest.Builder predecessor = CallerStore.byCreation(prefix, SortOrder.DESCEND)
+        RangeRequest.Builder predecessor = CallerStore.byCreation(name, SortOrder.DESCEND)
                 .setMaxCreateRevision(created - 1)
                 .setKeysOnly(true);
         store.range(predecessor)
@@ -174,7 +168,7 @@ final class QueueCall implements StreamCall {
         if (own.getKvsCount() > 0 && own.getKvs(0).getCreateRevision() == created) {
             succeed(own.getHeader());
         } else {
-            String reason = method == EtcdMethod.LOCK ? "mutex: session is expired" : ShortCalls.NOT_LEADER;
+            String reason = method == EtcdMethod.LOCK ? "mutex: session is expired" : CallerStore.NOT_LEADER;
             fail(new EtcdException(GrpcStatus.UNKNOWN, reason));
         }
     }

@@ -1,7 +1,9 @@
 package dev.rollcall.agent.etcd.rpc;
 
+import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.etcd.rpc.GrpcMetrics.CallMeter;
 import dev.rollcall.agent.grpc.CallListener;
@@ -12,12 +14,18 @@ import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.util.AsciiString;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
 /** The etcd services and gRPC's health service, with their metadata, errors and metrics. Messages stay bytes. */
 public final class EtcdGrpcService {
     /** What etcd allows a message beyond the request in it. */
     public static final int OVERHEAD_BYTES = 512 * 1024;
+
+    // The metadata that etcd's clients send. Source: etcd, api/v3rpc/rpctypes/metadatafields.go.
+    private static final AsciiString HAS_LEADER = AsciiString.cached(CallContext.REQUIRE_LEADER_KEY);
+    private static final AsciiString CLIENT_API_VERSION = AsciiString.cached("client-api-version");
 
     private final ServiceRegistry services = new ServiceRegistry();
     private final GrpcMetrics meters;
@@ -64,7 +72,7 @@ public final class EtcdGrpcService {
     void add(String type, String service, String method, MeteredHandler handler) {
         CallMeter meter = meters.of(type, service, method);
         services.add(service, method, (call, headers) -> {
-            meter.started(headers.get(EtcdMetadata.CLIENT_API_VERSION));
+            meter.started(headers.get(CLIENT_API_VERSION));
             return handler.start(new MeteredCall(call, meter, System.nanoTime()), headers);
         });
     }
@@ -73,7 +81,7 @@ public final class EtcdGrpcService {
         ServerCall call = metered.call();
         CallContext context;
         try {
-            context = EtcdMetadata.context(call, headers);
+            context = context(call, headers);
         } catch (EtcdException e) {
             call.close(CallErrors.status(e));
             return new EtcdStreamCall(metered); // counts the outcome
@@ -90,5 +98,29 @@ public final class EtcdGrpcService {
         EtcdStreamCall stream = new EtcdStreamCall(metered);
         stream.open(backend, method, context);
         return stream;
+    }
+
+    /**
+     * The context of a call.
+     *
+     * @throws EtcdException if the client's API version is not UTF-8
+     */
+    private static CallContext context(ServerCall call, Http2Headers headers) {
+        CharSequence version = headers.get(CLIENT_API_VERSION);
+        if (version != null && !isUtf8(version.toString())) {
+            throw EtcdError.INVALID_CLIENT_API_VERSION.exception();
+        }
+        CharSequence leader = headers.get(HAS_LEADER);
+        return new CallContext(
+                Caller.ofGrpc(headers, call.remoteAddress(), call.commonName()),
+                leader != null && AsciiString.contentEquals(leader, "true"),
+                call.timeoutMs(),
+                call::onClosed);
+    }
+
+    /** A header arrives as its bytes, one to a char. */
+    private static boolean isUtf8(String header) {
+        return header.chars().allMatch(c -> c < 0x80)
+                || ByteString.copyFrom(header, StandardCharsets.ISO_8859_1).isValidUtf8();
     }
 }

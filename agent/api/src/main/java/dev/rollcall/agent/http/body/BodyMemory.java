@@ -25,9 +25,6 @@ public final class BodyMemory {
 
     private record Queued(
             long bytes, long sinceNanos, @Nullable Context context, Promise<Void> reserved) {
-        boolean isExpired() {
-            return System.nanoTime() - sinceNanos > MAX_QUEUED_NANOS;
-        }
 
         void end(@Nullable RejectedException failure) {
             if (context == null) {
@@ -87,7 +84,7 @@ public final class BodyMemory {
         heldBytes -= bytes;
         while (!queue.isEmpty()) {
             Queued next = queue.element();
-            boolean expired = next.isExpired();
+            boolean expired = System.nanoTime() - next.sinceNanos() > MAX_QUEUED_NANOS;
             if (!expired && !fits(next.bytes())) {
                 return;
             }

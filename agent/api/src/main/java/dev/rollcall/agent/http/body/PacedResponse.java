@@ -37,17 +37,16 @@ public final class PacedResponse {
 
     /** Writes a part that is not the whole body. */
     public Future<Void> write(Buffer part) {
-        ClientMemory account = memory;
         if (request.version() != HttpVersion.HTTP_2) {
             return request.response().write(part);
         }
         Future<Void> written = inLaterTask(request.response().write(part));
-        if (account == null) {
+        if (memory == null) {
             return written;
         }
         // The connection does not count what waits for the window of its stream.
-        account.hold(part.length());
-        return written.onComplete(done -> account.release(part.length()));
+        memory.hold(part.length());
+        return written.onComplete(done -> memory.release(part.length()));
     }
 
     /**

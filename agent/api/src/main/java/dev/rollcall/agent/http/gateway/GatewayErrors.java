@@ -20,8 +20,7 @@ final class GatewayErrors {
 
     /** Responds to a request that failed with an exception. */
     static void send(RoutingContext context, int maxBodyBytes) {
-        Throwable cause = context.failure();
-        if (cause instanceof EtcdException error) {
+        if (context.failure() instanceof EtcdException error) {
             send(context, error.code(), error.text());
         } else {
             RequestFailures.respond(context, context.failure(), maxBodyBytes, GatewayErrors::sendHttp);
@@ -49,7 +48,7 @@ final class GatewayErrors {
         if (code == GrpcStatus.UNAUTHENTICATED) {
             response.putHeader("WWW-Authenticate", text);
         }
-        response.end(Bodies.of(context, JsonEncoder.error(code, text)));
+        response.end(Bodies.of(context, JsonEncoder.status(code, text, null)));
     }
 
     /** Source: grpc-gateway, {@code runtime/errors.go}. */

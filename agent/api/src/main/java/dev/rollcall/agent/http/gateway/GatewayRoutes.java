@@ -36,6 +36,7 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -56,8 +57,6 @@ public final class GatewayRoutes {
     private final Backend backend;
     private final Map<String, GatewayMethod> methods;
     private final int maxMessageBytes;
-    private final int maxBodyBytes;
-    private final BodyMemory memory;
     private final BodyReader bodies;
     private final ListResponses responses;
     private final ClientConnections clients;
@@ -73,23 +72,22 @@ public final class GatewayRoutes {
         this.backend = backend;
         this.methods = GatewayMethod.byPath(meters);
         this.maxMessageBytes = maxRequestBytes + EtcdGrpcService.OVERHEAD_BYTES;
-        this.maxBodyBytes = (int) Math.min(Integer.MAX_VALUE, 2L * maxMessageBytes);
+        int maxBodyBytes = (int) Math.min(Integer.MAX_VALUE, 2L * maxMessageBytes);
         HeapShares heap = HeapShares.ofThisProcess();
-        this.memory = new BodyMemory(heap.gatewayRequestBytes());
-        this.bodies = new BodyReader(memory, maxBodyBytes);
+        this.bodies = new BodyReader(new BodyMemory(heap.gatewayRequestBytes()), maxBodyBytes);
         this.responses = new ListResponses(heap.gatewayResponseBytes());
     }
 
     /** Returns the memory of request bodies and of unsent responses, without those of streams. */
     public long heldBytes() {
-        return memory.heldBytes() + responses.open();
+        return bodies.memory().heldBytes() + responses.open();
     }
 
     /** Mounts all routes. */
     public void mountOn(Router router) {
         for (String path : PATHS) {
             router.route(path)
-                    .failureHandler(context -> GatewayErrors.send(context, maxBodyBytes))
+                    .failureHandler(context -> GatewayErrors.send(context, bodies.maxBytes()))
                     .handler(ORIGINS)
                     .handler(this::handle);
         }
@@ -127,9 +125,9 @@ public final class GatewayRoutes {
     private void call(RoutingContext context, GatewayMethod method, CallContext metadata) {
         PartsReceiver receiver = new PartsReceiver();
         CallContext call = PartsReceiver.suits(method.method()) ? metadata.withReceiver(receiver) : metadata;
-        bodies.read(
-                        context,
-                        body -> decode(context, method, body).compose(request -> call(context, method, request, call)))
+        Function<byte[], Future<byte[]>> execute =
+                body -> decode(context, method, body).compose(request -> call(context, method, request, call));
+        bodies.read(context, execute)
                 .compose(response -> respond(context, method, response, receiver.parts()))
                 .onComplete(done -> receiver.close())
                 .onFailure(context::fail);
@@ -148,9 +146,8 @@ public final class GatewayRoutes {
         byte[] message =
                 value == null ? new byte[0] : JsonDecoder.decode(method.rpc().getInputType(), body, value);
         if (message.length > maxMessageBytes) {
-            throw new EtcdException(
-                    GrpcStatus.RESOURCE_EXHAUSTED,
-                    "grpc: received message larger than max (" + message.length + " vs. " + maxMessageBytes + ")");
+            String sizes = "(" + message.length + " vs. " + maxMessageBytes + ")";
+            throw new EtcdException(GrpcStatus.RESOURCE_EXHAUSTED, "grpc: received message larger than max " + sizes);
         }
         return message;
     }

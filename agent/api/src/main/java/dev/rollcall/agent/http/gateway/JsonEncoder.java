@@ -123,18 +123,12 @@ final class JsonEncoder implements Iterator<Buffer> {
 
     /** Returns the error that ends a stream as a line. */
     static Buffer errorLine(int code, String text) {
-        return Buffer.buffer("{\"error\":")
-                .appendBuffer(status(code, text, StreamEscapes.INSTANCE))
-                .appendString("}\n");
+        Buffer status = status(code, text, StreamEscapes.INSTANCE);
+        return Buffer.buffer("{\"error\":").appendBuffer(status).appendString("}\n");
     }
 
-    /** Returns an error response. */
-    static Buffer error(int code, String text) {
-        return status(code, text, null);
-    }
-
-    /** Encodes a {@code google.rpc.Status}, whose details are always empty. */
-    private static Buffer status(int code, String text, @Nullable CharacterEscapes escapes) {
+    /** Encodes a {@code google.rpc.Status}, whose details are always empty. Only streams need escapes. */
+    static Buffer status(int code, String text, @Nullable CharacterEscapes escapes) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (JsonGenerator status = FACTORY.createGenerator(bytes)) {
             status.setCharacterEscapes(escapes);

@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class JsonSyntax {
     private static final int MAX_DEPTH = 10_000;
+    private static final String SPACE = " \t\r\n";
+    private static final String DIGITS = "0123456789";
 
     private final byte[] text;
     private int position;
@@ -43,7 +45,7 @@ final class JsonSyntax {
 
     /** Whether anything follows, valid or not. */
     boolean hasNext() {
-        skipSpace();
+        skipAll(SPACE);
         return position < text.length;
     }
 
@@ -52,7 +54,7 @@ final class JsonSyntax {
         BitSet objects = new BitSet();
         int depth = 0;
         while (true) {
-            skipSpace();
+            skipAll(SPACE);
             boolean object = peek() == '{';
             if (object || peek() == '[') {
                 if (++depth > MAX_DEPTH) {
@@ -60,7 +62,7 @@ final class JsonSyntax {
                 }
                 objects.set(depth, object);
                 position++;
-                skipSpace();
+                skipAll(SPACE);
                 if (peek() != (object ? '}' : ']')) {
                     if (object) {
                         readKey();
@@ -83,13 +85,12 @@ final class JsonSyntax {
 
     /** Reads what follows a value in an object or array. Returns whether it is the end; otherwise another value follows. */
     private boolean closes(boolean object) {
-        skipSpace();
+        skipAll(SPACE);
         int next = peek();
-        require(
-                next == ',' || next == (object ? '}' : ']'),
-                object ? "after object key:value pair" : "after array element");
+        String place = object ? "after object key:value pair" : "after array element";
+        require(next == ',' || next == (object ? '}' : ']'), place);
         if (next == ',' && object) {
-            skipSpace();
+            skipAll(SPACE);
             readKey();
         }
         return next != ',';
@@ -100,7 +101,7 @@ final class JsonSyntax {
             throw invalid("looking for beginning of object key string");
         }
         readString();
-        skipSpace();
+        skipAll(SPACE);
         require(peek() == ':', "after object key");
     }
 
@@ -144,16 +145,16 @@ final class JsonSyntax {
         boolean zero = peek() == '0';
         require(isDigit(), "in numeric literal");
         if (!zero) {
-            skipDigits();
+            skipAll(DIGITS);
         }
         if (skipOneOf(".")) {
             require(isDigit(), "after decimal point in numeric literal");
-            skipDigits();
+            skipAll(DIGITS);
         }
         if (skipOneOf("eE")) {
             skipOneOf("+-");
             require(isDigit(), "in exponent of numeric literal");
-            skipDigits();
+            skipAll(DIGITS);
         }
     }
 
@@ -167,14 +168,8 @@ final class JsonSyntax {
         return peek() >= '0' && peek() <= '9';
     }
 
-    private void skipDigits() {
-        while (position < text.length && isDigit()) {
-            position++;
-        }
-    }
-
-    private void skipSpace() {
-        while (position < text.length && " \t\r\n".indexOf(text[position]) >= 0) {
+    private void skipAll(String characters) {
+        while (position < text.length && characters.indexOf(text[position]) >= 0) {
             position++;
         }
     }

@@ -192,7 +192,7 @@ class GatewayRoutesTest {
         String text = "a<b>&'=\"\\\u0001\u001f\u007f\u2028€";
         assertEquals(
                 "{\"code\":2,\"message\":\"a<b>&'=\\\"\\\\\\u0001\\u001f\u007f\u2028€\"}",
-                JsonEncoder.error(2, text).toString());
+                JsonEncoder.status(2, text, null).toString());
         assertEquals(
                 "{\"error\":{\"code\":2,\"message\":\"a\\u003cb\\u003e\\u0026'=\\\"\\\\\\u0001\\u001f\u007f\\u2028€\"}}\n",
                 JsonEncoder.errorLine(2, text).toString());

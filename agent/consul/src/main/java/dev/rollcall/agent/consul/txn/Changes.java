@@ -34,9 +34,8 @@ final class Changes {
         if (op.hasRequestPut()) {
             PutRequest put = op.getRequestPut();
             KeyValue.Builder pair = KeyValue.newBuilder().setKey(put.getKey()).setValue(put.getValue());
-            puts.put(
-                    put.getKey(),
-                    pair.setLease(put.getLease()).setModRevision(PENDING).build());
+            pair.setLease(put.getLease()).setModRevision(PENDING);
+            puts.put(put.getKey(), pair.build());
         } else {
             DeleteRangeRequest deletion = op.getRequestDeleteRange();
             KeyRange range = new KeyRange(deletion.getKey(), deletion.getRangeEnd());

@@ -84,8 +84,7 @@ final class Commit {
             int width = Math.max(MIN_WIDTH, compares.size());
             if (all.size() <= width * (STORE_OPS - width)) {
                 for (List<RequestOp> group : groups(all, STORE_OPS - width)) {
-                    txn.addSuccess(RequestOp.newBuilder()
-                            .setRequestTxn(TxnRequest.newBuilder().addAllSuccess(group)));
+                    txn.addSuccessBuilder().getRequestTxnBuilder().addAllSuccess(group);
                 }
                 return txn.build();
             }

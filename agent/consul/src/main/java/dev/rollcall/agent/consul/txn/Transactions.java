@@ -81,7 +81,8 @@ public record Transactions(KeyOperations keys, Sessions sessions) {
                     .forEach(prefix -> reads.add(() ->
                             keys.deletionOfAll(prefix).map(deletion -> snapshot.treeDeletions.put(prefix, deletion))));
             distinct(operations, Verb.LOCK, Operation::session)
-                    .forEach(id -> reads.add(() -> readSession(id, snapshot)));
+                    .forEach(id -> reads.add(() -> sessions.find(id, false)
+                            .map(found -> snapshot.sessions.compute(id, (same, none) -> found.session()))));
             if (keys.authentication().getAsBoolean() || operations.stream().anyMatch(Operation::isWrite)) {
                 distinct(operations, Verb.GET_TREE, Operation::key)
                         .forEach(prefix -> reads.add(() -> requireReadable(prefix)));
@@ -99,16 +100,11 @@ public record Transactions(KeyOperations keys, Sessions sessions) {
         return operations.stream().filter(op -> op.verb() == verb).map(field).distinct();
     }
 
-    private Future<?> readSession(String id, Snapshot snapshot) {
-        return sessions.find(id, false).map(found -> snapshot.sessions.compute(id, (same, none) -> found.session()));
-    }
-
     /** A tree is read after the commit, when a refusal would come too late. The store checks the branch that does not run. */
     private Future<?> requireReadable(ByteString prefix) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (ByteString part : List.of(StoreKeys.value(prefix), StoreKeys.info(prefix), StoreKeys.lock(prefix))) {
-            KeyRange range = KeyRange.prefix(part);
-            txn.addFailure(TxnParts.get(range.request().setSerializable(true)));
+            txn.addFailure(TxnParts.get(KeyRange.prefix(part).request().setSerializable(true)));
         }
         return keys.client().txn(txn.build());
     }

@@ -13,17 +13,16 @@ final class InstanceFields implements FilterFields<Selector, Instance> {
     public Selector selector(List<String> path, int position) {
         if (path.get(0).equals(Field.META.path) && path.size() > 1) {
             if (path.size() > 2) {
+                String quoted = "meta[\"" + String.join(".", path.subList(1, path.size())) + "\"]";
                 throw new FilterException(
-                        position,
-                        "a key with dots or other special characters has to be written as meta[\""
-                                + String.join(".", path.subList(1, path.size())) + "\"]");
+                        position, "a key with dots or other special characters has to be written as " + quoted);
             }
             return new Selector(Field.META, path.get(1));
         }
-        Field field = Field.named(String.join(".", path));
+        String name = String.join(".", path);
+        Field field = Field.named(name);
         if (field == null) {
-            throw new FilterException(
-                    position, "unknown field '" + String.join(".", path) + "': valid fields are " + names());
+            throw new FilterException(position, "unknown field '" + name + "': valid fields are " + names());
         }
         return new Selector(field, null);
     }

@@ -94,11 +94,11 @@ final class Parser<S, T> {
         }
         List<String> left = operand("a field, a value, 'not' or '('");
         if (skip("in")) {
-            return in(value(first, left), false);
+            return in(value(left), false);
         }
         if (peek().isWord("not") && tokens.get(at + 1).isWord("in")) {
             at += 2;
-            return in(value(first, left), true);
+            return in(value(left), true);
         }
         return test(selector(first, left));
     }
@@ -150,13 +150,12 @@ final class Parser<S, T> {
     }
 
     private String value() {
-        Token first = peek();
-        return value(first, operand("a value"));
+        return value(operand("a value"));
     }
 
     /** Returns the text of a value. An unquoted value may have been parsed as a selector. */
-    private static String value(Token first, List<String> operand) {
-        return first.kind() == Token.Kind.WORD ? String.join(".", operand) : first.text();
+    private static String value(List<String> operand) {
+        return String.join(".", operand);
     }
 
     private S selector(Token first, List<String> operand) {

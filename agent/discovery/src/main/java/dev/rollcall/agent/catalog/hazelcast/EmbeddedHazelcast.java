@@ -49,10 +49,8 @@ public final class EmbeddedHazelcast {
         config.getJetConfig().setEnabled(false);
         // Advanced networking with only a member endpoint disables the client engine.
         config.getAdvancedNetworkConfig().setEnabled(true);
-        for (JoinConfig join : new JoinConfig[] {
-            config.getNetworkConfig().getJoin(),
-            config.getAdvancedNetworkConfig().getJoin()
-        }) {
+        JoinConfig advanced = config.getAdvancedNetworkConfig().getJoin();
+        for (JoinConfig join : new JoinConfig[] {config.getNetworkConfig().getJoin(), advanced}) {
             join.getAutoDetectionConfig().setEnabled(false);
             join.getMulticastConfig().setEnabled(false);
             join.getTcpIpConfig().setEnabled(false);

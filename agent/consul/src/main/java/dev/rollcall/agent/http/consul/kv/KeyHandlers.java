@@ -3,7 +3,6 @@ package dev.rollcall.agent.http.consul.kv;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.consul.EntryList;
-import dev.rollcall.agent.consul.KeyList;
 import dev.rollcall.agent.consul.KeyOperations;
 import dev.rollcall.agent.consul.KeyState;
 import dev.rollcall.agent.consul.KeyWrite;
@@ -38,7 +37,7 @@ record KeyHandlers(KeyOperations keys, Sessions sessions, QueryRunner queries, B
             String misspelt = context.request().getParam("seperator", "");
             ByteString separator = ByteString.copyFromUtf8(context.request().getParam("separator", misspelt));
             queries.run(context, List.of(KeyRange.prefix(StoreKeys.value(key))), mode -> {
-                ListSource names = KeyList.of(keys.client(), key, separator, mode.stale());
+                ListSource names = ListSource.ofKeys(keys.client(), key, separator, mode.stale());
                 return StoreList.send(context, mode, names, memory, key.isEmpty());
             });
         } else if (parameters.contains("recurse")) {
@@ -58,10 +57,11 @@ record KeyHandlers(KeyOperations keys, Sessions sessions, QueryRunner queries, B
         }
     }
 
-    private static void requireKey(ByteString key) {
+    private static ByteString requireKey(ByteString key) {
         if (key.isEmpty()) {
             throw new RejectedException(400, "Missing key name");
         }
+        return key;
     }
 
     private Future<Void> entry(RoutingContext context, QueryRunner.Mode mode, KeyState state, PartStream stream) {
@@ -88,8 +88,7 @@ record KeyHandlers(KeyOperations keys, Sessions sessions, QueryRunner queries, B
     }
 
     void put(RoutingContext context) {
-        ByteString key = RequestPath.after(PATH, context);
-        requireKey(key);
+        ByteString key = requireKey(RequestPath.after(PATH, context));
         refuseConflicts(context, "cas", "acquire", "release");
         MultiMap parameters = context.request().params();
         long flags = number(context, "flags");
@@ -129,29 +128,24 @@ record KeyHandlers(KeyOperations keys, Sessions sessions, QueryRunner queries, B
         ByteString key = RequestPath.after(PATH, context);
         refuseConflicts(context, "recurse", "cas");
         MultiMap parameters = context.request().params();
-        Future<Boolean> deleted;
         if (parameters.contains("recurse")) {
-            deleted = keys.deleteAll(key).map(true);
+            ConsulResponse.result(context, keys.deleteAll(key).map(true));
+        } else if (parameters.contains("cas")) {
+            ConsulResponse.result(context, keys.deleteIfUnchanged(requireKey(key), number(context, "cas")));
         } else {
-            requireKey(key);
-            deleted = parameters.contains("cas")
-                    ? keys.deleteIfUnchanged(key, number(context, "cas"))
-                    : keys.delete(key).map(true);
+            ConsulResponse.result(context, keys.delete(requireKey(key)).map(true));
         }
-        ConsulResponse.result(context, deleted);
     }
 
-    private static void refuseConflicts(RoutingContext context, String... parameters) {
-        List<String> given = Stream.of(parameters)
-                .filter(context.request().params()::contains)
-                .toList();
+    private static void refuseConflicts(RoutingContext context, String... names) {
+        MultiMap parameters = context.request().params();
+        List<String> given = Stream.of(names).filter(parameters::contains).toList();
         if (given.size() > 1) {
             throw new RejectedException(400, "Conflicting flags: " + String.join(", ", given));
         }
     }
 
     private static long number(RoutingContext context, String parameter) {
-
         try {
             return Long.parseUnsignedLong(context.request().getParam(parameter, "0"));
         } catch (NumberFormatException malformed) {

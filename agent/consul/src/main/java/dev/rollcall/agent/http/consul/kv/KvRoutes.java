@@ -158,7 +158,7 @@ public final class KvRoutes {
         mountSession(router, "destroy/*", HttpMethod.PUT, SessionHandlers::destroy);
         mountSession(router, "info/*", HttpMethod.GET, SessionHandlers::info);
         mountSession(router, "node/*", HttpMethod.GET, SessionHandlers::ofNode);
-        mountSession(router, "list", HttpMethod.GET, SessionHandlers::list);
+        mountSession(router, "list", HttpMethod.GET, (sessions, context) -> sessions.list(context, null));
     }
 
     private void mountSession(

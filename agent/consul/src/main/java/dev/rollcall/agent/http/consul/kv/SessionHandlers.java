@@ -70,11 +70,8 @@ record SessionHandlers(Sessions sessions, QueryRunner queries, BodyMemory memory
         list(context, name(context, "node/", "Missing node name"));
     }
 
-    void list(RoutingContext context) {
-        list(context, null);
-    }
-
-    private void list(RoutingContext context, @Nullable String node) {
+    /** @param node null for all */
+    void list(RoutingContext context, @Nullable String node) {
         List<KeyRange> all = List.of(KeyRange.prefix(StoreKeys.SESSIONS));
         queries.run(
                 context, all, mode -> StoreList.send(context, mode, sessions.list(node, mode.stale()), memory, true));

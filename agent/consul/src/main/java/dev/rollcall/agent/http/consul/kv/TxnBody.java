@@ -46,17 +46,16 @@ final class TxnBody {
 
     private static JsonArray list(String text) {
         JsonSize.require("the body", text);
-        Object json;
         try {
-            json = Json.decodeValue(text.startsWith("\uFEFF") ? text.substring(1) : text);
+            Object json = Json.decodeValue(text.startsWith("\uFEFF") ? text.substring(1) : text);
+            // Consul's Go client sends a list without elements as null.
+            if (json != null && !(json instanceof JsonArray)) {
+                throw malformed("use a list of operations, such as [{\"KV\":{\"Verb\":\"get\",\"Key\":\"a\"}}]");
+            }
+            return json == null ? new JsonArray() : (JsonArray) json;
         } catch (DecodeException notJson) {
             throw malformed("it is not valid JSON");
         }
-        // Consul's Go client sends a list without elements as null.
-        if (json != null && !(json instanceof JsonArray)) {
-            throw malformed("use a list of operations, such as [{\"KV\":{\"Verb\":\"get\",\"Key\":\"a\"}}]");
-        }
-        return json == null ? new JsonArray() : (JsonArray) json;
     }
 
     private static Operation operation(JsonBody element) {
