@@ -24,7 +24,6 @@ final class AddressWatch {
     private boolean warned;
 
     AddressWatch(AgentConfig config, Member member, Consumer<@Nullable String> listener) {
-
         this.config = config;
         this.member = member;
         this.listener = listener;

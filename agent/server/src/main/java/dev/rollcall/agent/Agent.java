@@ -43,6 +43,7 @@ import dev.rollcall.agent.runtime.SystemdNotifier;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.net.platform.Platform;
+import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.sqlite.AddressFile;
 import dev.rollcall.storage.sqlite.DataDirectory;
@@ -100,14 +101,11 @@ public final class Agent {
     private final List<String> ownAddresses;
     private final WebPageRoutes page;
     private final Reloader reloader;
-    private @Nullable Components components;
     private volatile long outageTimer = -1;
-    /** Whether the start is complete, so that shutdown has to deregister services and close components. */
-    private volatile boolean serving;
+    /** Set when the start is complete, so that shutdown has to deregister services and close components. */
+    private volatile @Nullable Components serving;
 
-    /**
-     * The components that exist once the data on disk has been recovered.
-     */
+    /** The components that exist once the data on disk has been recovered. */
     private record Components(AgentRole role, BackendHealth health, StatusProbes probes, Discovery discovery) {}
 
     private Agent(AgentConfig config, boolean configuredVoter) {
@@ -133,14 +131,8 @@ public final class Agent {
             log.warn("{}", warning);
         }
         this.connections = new ClientConnections(Math.min(heap.connections(), files.clientConnections()), memory);
-        metrics.gauge(
-                "rollcall_build_info",
-                "The version and the commit of this agent's build, in the labels.",
-                () -> 1,
-                "version",
-                Version.ROLLCALL,
-                "commit",
-                Version.COMMIT);
+        metrics.gauge("rollcall_build_info", () -> 1, "version", Version.ROLLCALL, "commit", Version.COMMIT)
+                .help("The version and the commit of this agent's build, in the labels.");
         LimitMetrics limits = new LimitMetrics(metrics);
         limits.clients(connections, memory);
         limits.log();
@@ -178,17 +170,13 @@ public final class Agent {
         if (config.identity().role() == ConfiguredRole.CLIENT || !HostAddress.isUnassigned(given.host())) {
             return given;
         }
-        return Optional.ofNullable(
-                        new AddressFile(config.storage().dataDir()).read().get(given.host()))
-                .flatMap(name -> HostAddress.ofInterface(name).or(HostAddress::ofDefaultRoute))
-                .map(address -> {
-                    log.warn(
-                            "listen address {} is no longer assigned to this host, listening on {} instead",
-                            given.host(),
-                            address);
-                    return given.withHost(address);
-                })
-                .orElse(given);
+        String lost = given.host();
+        String ofInterface = new AddressFile(config.storage().dataDir()).read().get(lost);
+        Optional<String> address = Optional.ofNullable(ofInterface)
+                .flatMap(name -> HostAddress.ofInterface(name).or(HostAddress::ofDefaultRoute));
+        address.ifPresent(now ->
+                log.warn("listen address {} is no longer assigned to this host, listening on {} instead", lost, now));
+        return address.map(given::withHost).orElse(given);
     }
 
     private static void refuseHttp(HttpServerRequest request) {
@@ -254,7 +242,9 @@ public final class Agent {
             Runtime.getRuntime().addShutdownHook(new Thread(() -> agent.shutDown(failed.get()), "stop"));
             reloader.complete(agent.reloader);
             agent.start();
-            agent.awaitRemoval();
+            agent.removed.await();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
             failed.set(true);
             log.error("cannot start: {}", e.getMessage());
@@ -271,8 +261,9 @@ public final class Agent {
         if (failed) {
             return;
         }
-        if (serving) {
-            stop();
+        Components created = serving;
+        if (created != null) {
+            stop(created);
         } else {
             log.info("stopped during startup");
         }
@@ -281,14 +272,6 @@ public final class Agent {
         }
         pidFile().ifPresent(PidFile::delete);
         ProcessLog.halt(isRemoved() ? 1 : 0);
-    }
-
-    private void awaitRemoval() {
-        try {
-            removed.await();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     private boolean isRemoved() {
@@ -306,45 +289,36 @@ public final class Agent {
         await(dns.open());
         long progressTimer = vertx.setPeriodic(PROGRESS_MS, id -> reportProgress());
         Components created = recover();
-        components = created;
-        await(created.role().start());
+        AgentRole role = created.role();
+        Discovery discovery = created.discovery();
+        await(role.start());
         GrpcMetrics calls = new GrpcMetrics(metrics);
-        GatewayRoutes gateway = new GatewayRoutes(
-                created.discovery()
-                        .gate()
-                        .storeRefusals()
-                        .noteFailures(created.role().backend()),
-                config.limits().maxRequestBytes(),
-                calls,
-                connections);
-        new LimitMetrics(metrics).gateway(gateway);
+        int maxBytes = config.limits().maxRequestBytes();
+        Backend observed = discovery.gate().storeRefusals().noteFailures(role.backend());
+        GatewayRoutes gateway = new GatewayRoutes(observed, maxBytes, calls, connections);
+        metrics.gauge("rollcall_gateway_bytes", gateway::heldBytes)
+                .help("Memory of requests and responses of etcd's JSON gateway, without those of streams.");
         DiagnosticsRoutes diagnostics =
-                new DiagnosticsRoutes(created.discovery()::requireRoot, config.log()::flags, ProcessLog::recentLines);
+                new DiagnosticsRoutes(discovery::requireRoot, config.log()::flags, ProcessLog::recentLines);
         // A router has mutable state, so each event loop has its own.
         ThreadLocal<Handler<HttpServerRequest>> routers =
                 ThreadLocal.withInitial(() -> router(created, gateway, diagnostics));
         httpHandler = request -> routers.get().handle(request);
         probeHandler = OperatorRoutes.probes(vertx, created.health(), metrics);
-        gate.open(EtcdGrpcService.of(
-                created.discovery().guard(created.role().backend()),
-                config.limits().maxRequestBytes(),
-                config.listen().reflection(),
-                calls,
-                created.discovery()::addServices));
-        Discovery discovery = created.discovery();
+        Backend guarded = discovery.guard(role.backend());
+        gate.open(EtcdGrpcService.of(guarded, maxBytes, config.listen().reflection(), calls, discovery::addServices));
         discovery.start();
         pidFile().ifPresent(file -> drainOnSignal(discovery, file));
         reloader.start(discovery::reconfigure);
-        created.role().followAddress(address -> addressChanged(discovery, address));
-        outageTimer =
-                OutageWatch.start(vertx, created.role(), discovery.registry().table());
+        role.followAddress(address -> addressChanged(discovery, address));
+        EndpointTable table = discovery.registry().table();
+        outageTimer = OutageWatch.start(vertx, role, table);
         if (config.identity().role() != ConfiguredRole.CLIENT) {
             IdleCheck.start(vertx);
         } else {
-            IdleCheck.startForClient(
-                    vertx, () -> discovery.registry().table().snapshot().holdsAll());
+            IdleCheck.startForClient(vertx, () -> table.snapshot().holdsAll());
         }
-        serving = true;
+        serving = created;
         vertx.runOnContext(v -> announceReady(created, progressTimer));
     }
 
@@ -392,10 +366,8 @@ public final class Agent {
             }
             recovery.done();
             vertx.cancelTimer(progressTimer);
-            log.info(
-                    learner
-                            ? "ready to serve client requests as a learner: status and serializable reads only"
-                            : "ready to serve client requests");
+            String limits = learner ? " as a learner: status and serializable reads only" : "";
+            log.info("ready to serve client requests{}", limits);
             systemd.ready();
         });
     }
@@ -419,13 +391,9 @@ public final class Agent {
     }
 
     /** Transfers leadership, drains and deregisters the services, and closes all components. */
-    private void stop() {
+    private void stop(Components created) {
         log.info("stopping");
         systemd.stopping();
-        Components created = components;
-        if (created == null) {
-            return;
-        }
         vertx.cancelTimer(outageTimer);
         // A removed member cannot write; the leases of its services expire.
         ShutdownSteps steps = new ShutdownSteps(

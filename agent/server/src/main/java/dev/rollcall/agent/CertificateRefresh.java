@@ -16,16 +16,11 @@ final class CertificateRefresh {
         for (TlsCredentials credentials : all) {
             if (!Double.isNaN(credentials.daysUntilExpiry())) {
                 String[] label = {"use", credentials.name()};
-                metrics.gauge(
-                        "rollcall_certificate_expiry_days",
-                        "Days until the certificate of a port or client expires; negative afterwards.",
-                        credentials::daysUntilExpiry,
-                        label);
-                metrics.gauge(
-                        "rollcall_certificate_expires_soon",
-                        "1 if the certificate has to be replaced: a third of its lifetime or less is left, and less than 30 days.",
-                        () -> credentials.expiresSoon() ? 1 : 0,
-                        label);
+                metrics.gauge("rollcall_certificate_expiry_days", credentials::daysUntilExpiry, label)
+                        .help("Days until the certificate of a port or client expires; negative afterwards.");
+                metrics.flag("rollcall_certificate_expires_soon", credentials::expiresSoon, label)
+                        .help(
+                                "1 if the certificate has to be replaced: a third of its lifetime or less is left, and less than 30 days.");
             }
         }
         if (!all.isEmpty() || !files.isEmpty()) {

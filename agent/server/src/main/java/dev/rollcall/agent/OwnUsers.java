@@ -54,10 +54,7 @@ record OwnUsers(
 
     /** A member is trusted, so that a voter needs no password. The name does not leave this process. */
     static Backend agent(AgentRole role, AgentConfig.@Nullable Credentials user) {
-        AuthenticatedBackend login = role.login();
-        return user == null
-                ? new TokenBackend(role.ownBackend(), VOTER)
-                : login == null ? AgentRole.as(user, role.ownBackend()) : login.via(role.ownBackend());
+        return user == null ? new TokenBackend(role.ownBackend(), VOTER) : atMember(role.ownBackend(), role, user);
     }
 
     /** Adds the credentials of this agent to a connection to one member. A voter without a password gets a token from its own member. */

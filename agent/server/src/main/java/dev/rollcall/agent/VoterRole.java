@@ -11,14 +11,13 @@ import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.StoreViews;
 import dev.rollcall.agent.etcd.concurrency.ConcurrencyBackend;
 import dev.rollcall.agent.log.ProcessLog;
+import dev.rollcall.agent.member.EtcdMetrics;
 import dev.rollcall.agent.member.Member;
-import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.apply.AutoCompactor;
 import dev.rollcall.agent.member.consensus.Fatal;
 import dev.rollcall.agent.member.membership.StartupProgress;
-import dev.rollcall.agent.member.metrics.EtcdMetrics;
-import dev.rollcall.agent.member.metrics.EventMetrics;
+import dev.rollcall.agent.member.metrics.MemberEvents;
 import dev.rollcall.agent.member.metrics.RequestDurations;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.net.heap.HeapPool;
@@ -103,10 +102,8 @@ final class VoterRole implements AgentRole {
         HeapPool pool = HeapPool.ofThisProcess();
         pool.add(Part.INDEX, StoreViews.of(member.state())::indexBytes);
         pool.add(Part.STREAMS, open::reservedBytes);
-        metrics.gauge(
-                "rollcall_heap_pool_free_bytes",
-                "Memory that the lasting data of this member may still take.",
-                pool::freeBytes);
+        metrics.gauge("rollcall_heap_pool_free_bytes", pool::freeBytes)
+                .help("Memory that the lasting data of this member may still take.");
     }
 
     private static void requireHeapFor(int maxRequestBytes) {
@@ -118,7 +115,7 @@ final class VoterRole implements AgentRole {
     }
 
     private MemberEvents events(Metrics metrics, Consumer<String> exitRemoved) {
-        return new EventMetrics(metrics, this::isLeader) {
+        return new MemberEvents(metrics, this::isLeader) {
             @Override
             public void leaderChanged(SoftState now) {
                 super.leaderChanged(now);

@@ -95,7 +95,8 @@ final class Persistence {
     /**
      * Returns the next write, or null if there is nothing to write. A higher commit index alone does not cause a write.
      */
-    Ready.@Nullable Write takeWrite(HardState now, RaftLog log) {
+    @Nullable
+    LogWrite takeWrite(HardState now, RaftLog log) {
         boolean ballot = now.term() != written.term() || now.vote() != written.vote();
         boolean entries = firstUnwritten <= log.lastIndex();
         SnapshotMeta snapshot = unwrittenSnapshot;
@@ -116,7 +117,7 @@ final class Persistence {
         written = now;
         firstUnwritten = log.lastIndex() + 1;
         unwrittenSnapshot = null;
-        return new Ready.Write(nextSeq++, hardState, snapshot, changed);
+        return new LogWrite(nextSeq++, hardState, snapshot, changed);
     }
 
     /** This write and all before it are durable. Late and duplicate completions have no effect. */

@@ -27,25 +27,17 @@ public final class Raft {
 
     /**
      * @param membership configuration in effect at index {@code applied}
-     * @param snapshotIndex index of the last entry before the log
-     * @param snapshotTerm term of that entry
-     * @param termRuns terms of all entries in the log
-     * @param tail at least all entries that may be uncommitted
+     * @param recovered contents of the durable log
      * @param applied index up to which the state machine has applied the log
      */
     public Raft(
-            RaftConfig config,
-            Membership membership,
-            HardState hardState,
-            long snapshotIndex,
-            long snapshotTerm,
-            List<TermRun> termRuns,
-            List<Entry> tail,
-            long applied,
-            RandomGenerator random) {
+            RaftConfig config, Membership membership, RecoveredLog recovered, long applied, RandomGenerator random) {
+        HardState hardState = recovered.hardState();
+        long snapshotIndex = recovered.snapshotIndex();
         // Applied entries are committed, even if the commit index on disk is older.
         long commit = Math.max(Math.max(hardState.commit(), applied), snapshotIndex);
-        RaftLog log = new RaftLog(snapshotIndex, snapshotTerm, termRuns, tail, commit);
+        RaftLog log =
+                new RaftLog(snapshotIndex, recovered.snapshotTerm(), recovered.termRuns(), recovered.tail(), commit);
         if (applied < snapshotIndex) {
             throw new RaftInvariantException(
                     "the log starts after index " + snapshotIndex + ", but only index " + applied + " is applied");
@@ -254,7 +246,7 @@ public final class Raft {
             forwarder.sendRequest();
         }
         state.apply.fill(state.log, state.loads);
-        Ready.Write write = state.persistence.takeWrite(state.role.hardState(state.log.commit()), state.log);
+        LogWrite write = state.persistence.takeWrite(state.role.hardState(state.log.commit()), state.log);
         List<Ready.Read> readResults = List.copyOf(reads);
         reads.clear();
         SnapshotMeta nowRestored = restored;

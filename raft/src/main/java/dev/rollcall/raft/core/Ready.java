@@ -18,26 +18,12 @@ import org.jspecify.annotations.Nullable;
  */
 public record Ready(
         List<Message> messages,
-        @Nullable Write write,
+        @Nullable LogWrite write,
         @Nullable SnapshotMeta restored,
         List<Entry> committed,
         @Nullable SoftState softState,
         List<Read> reads,
         List<Load> loads) {
-
-    /**
-     * One atomic write.
-     *
-     * @param seq number of the write; 1 for the first, then consecutive
-     * @param hardState null if unchanged
-     * @param snapshot snapshot that replaces the whole log, null if none
-     * @param entries replace all entries from the index of the first one
-     */
-    public record Write(
-            long seq,
-            @Nullable HardState hardState,
-            @Nullable SnapshotMeta snapshot,
-            List<Entry> entries) {}
 
     /**
      * @param id ID of the read

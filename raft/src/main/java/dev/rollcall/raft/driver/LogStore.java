@@ -1,5 +1,7 @@
 package dev.rollcall.raft.driver;
 
+import dev.rollcall.raft.core.LogWrite;
+
 /**
  * Durable log, as used by the driver. Calls return immediately and are executed in order on another thread. Completions
  * are reported to the driver on the driver's thread.

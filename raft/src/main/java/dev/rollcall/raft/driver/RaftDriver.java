@@ -3,6 +3,7 @@ package dev.rollcall.raft.driver;
 import dev.rollcall.raft.core.ChangeResult;
 import dev.rollcall.raft.core.ConfigEntry;
 import dev.rollcall.raft.core.Entry;
+import dev.rollcall.raft.core.LogWrite;
 import dev.rollcall.raft.core.Membership;
 import dev.rollcall.raft.core.MembershipChange;
 import dev.rollcall.raft.core.Message;
@@ -12,6 +13,7 @@ import dev.rollcall.raft.core.RaftConfig;
 import dev.rollcall.raft.core.RaftInvariantException;
 import dev.rollcall.raft.core.RaftStatus;
 import dev.rollcall.raft.core.Ready;
+import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.raft.core.SoftState;
 import java.util.List;
@@ -50,16 +52,7 @@ public final class RaftDriver {
             StateMachine machine,
             SnapshotStore snapshots,
             RandomGenerator random) {
-        this.raft = new Raft(
-                config,
-                membership,
-                log.hardState(),
-                log.snapshotIndex(),
-                log.snapshotTerm(),
-                log.termRuns(),
-                log.tail(),
-                applied,
-                random);
+        this.raft = new Raft(config, membership, log, applied, random);
         this.store = store;
         this.transport = transport;
         this.machine = machine;
@@ -194,9 +187,9 @@ public final class RaftDriver {
         if (!ready.messages().isEmpty()) {
             transport.send(ready.messages());
         }
-        Ready.Write write = ready.write();
+        LogWrite write = ready.write();
         if (write != null) {
-            store.append(new LogWrite(write.seq(), write.hardState(), write.snapshot(), write.entries()));
+            store.append(write);
         }
         for (Ready.Load load : ready.loads()) {
             store.load(load.first(), load.last(), load.maxBytes());

@@ -1,5 +1,6 @@
 package dev.rollcall.raft.driver;
 
+import dev.rollcall.raft.core.LogWrite;
 import dev.rollcall.raft.core.SnapshotMeta;
 
 /**

@@ -1,17 +1,17 @@
 package dev.rollcall.raft.bench;
 
 import dev.rollcall.raft.core.Entry;
+import dev.rollcall.raft.core.LogWrite;
 import dev.rollcall.raft.core.Membership;
 import dev.rollcall.raft.core.Message;
 import dev.rollcall.raft.core.ProposeResult;
 import dev.rollcall.raft.core.RaftConfig;
+import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.raft.driver.LogStore;
-import dev.rollcall.raft.driver.LogWrite;
 import dev.rollcall.raft.driver.RaftDriver;
-import dev.rollcall.raft.driver.RecoveredLog;
 import dev.rollcall.raft.driver.StateMachine;
 import dev.rollcall.raft.driver.Transport;
 import java.util.ArrayDeque;

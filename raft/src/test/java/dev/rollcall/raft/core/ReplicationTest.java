@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.raft.driver.LogWrite;
 import dev.rollcall.raft.sim.DurableLog;
 import dev.rollcall.raft.testcluster.RaftConfigBuilder;
 import dev.rollcall.raft.testcluster.TestCluster;

@@ -1,9 +1,9 @@
 package dev.rollcall.raft.scenario;
 
 import dev.rollcall.raft.core.HardState;
+import dev.rollcall.raft.core.LogWrite;
 import dev.rollcall.raft.core.Membership;
 import dev.rollcall.raft.core.MembershipChange;
-import dev.rollcall.raft.driver.LogWrite;
 import dev.rollcall.raft.sim.DurableLog;
 import dev.rollcall.raft.testcluster.ScriptedRandom;
 import dev.rollcall.raft.testcluster.TestCluster;

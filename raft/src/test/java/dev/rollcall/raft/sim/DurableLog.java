@@ -2,9 +2,9 @@ package dev.rollcall.raft.sim;
 
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.HardState;
+import dev.rollcall.raft.core.LogWrite;
+import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.raft.core.TermRun;
-import dev.rollcall.raft.driver.LogWrite;
-import dev.rollcall.raft.driver.RecoveredLog;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package dev.rollcall.raft.sim;
 
+import dev.rollcall.raft.core.LogWrite;
 import dev.rollcall.raft.driver.LogStore;
-import dev.rollcall.raft.driver.LogWrite;
 import java.util.ArrayDeque;
 import java.util.SplittableRandom;
 

@@ -2,7 +2,7 @@ package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.raft.core.HardState;
-import dev.rollcall.raft.driver.LogWrite;
+import dev.rollcall.raft.core.LogWrite;
 import dev.rollcall.storage.row.Checksum;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -2,8 +2,8 @@ package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.HardState;
+import dev.rollcall.raft.core.LogWrite;
 import dev.rollcall.raft.core.SnapshotMeta;
-import dev.rollcall.raft.driver.LogWrite;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.row.StateMeta;

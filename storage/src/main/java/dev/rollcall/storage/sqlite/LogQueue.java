@@ -1,7 +1,7 @@
 package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.raft.core.Entry;
-import dev.rollcall.raft.driver.LogWrite;
+import dev.rollcall.raft.core.LogWrite;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

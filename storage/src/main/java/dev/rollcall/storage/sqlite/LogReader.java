@@ -2,8 +2,8 @@ package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.HardState;
+import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.raft.core.TermRun;
-import dev.rollcall.raft.driver.RecoveredLog;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;

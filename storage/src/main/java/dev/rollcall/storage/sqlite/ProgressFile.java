@@ -2,8 +2,8 @@ package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.raft.core.HardState;
+import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.raft.core.TermRun;
-import dev.rollcall.raft.driver.RecoveredLog;
 import dev.rollcall.storage.row.Checksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;

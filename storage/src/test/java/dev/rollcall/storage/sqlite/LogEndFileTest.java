@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.raft.core.HardState;
-import dev.rollcall.raft.driver.LogWrite;
+import dev.rollcall.raft.core.LogWrite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

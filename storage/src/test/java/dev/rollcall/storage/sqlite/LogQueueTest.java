@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
-import dev.rollcall.raft.driver.LogWrite;
+import dev.rollcall.raft.core.LogWrite;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

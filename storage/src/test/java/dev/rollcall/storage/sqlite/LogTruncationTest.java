@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.HardState;
-import dev.rollcall.raft.driver.LogWrite;
-import dev.rollcall.raft.driver.RecoveredLog;
+import dev.rollcall.raft.core.LogWrite;
+import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.storage.row.StateMeta;
 import java.nio.file.Path;
 import java.sql.ResultSet;

@@ -4,7 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
 import dev.rollcall.raft.core.HardState;
-import dev.rollcall.raft.driver.LogWrite;
+import dev.rollcall.raft.core.LogWrite;
 import dev.rollcall.storage.apply.StateBatch;
 import dev.rollcall.storage.row.KvRow;
 import java.io.IOException;

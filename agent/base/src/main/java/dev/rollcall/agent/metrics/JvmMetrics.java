@@ -16,11 +16,13 @@ import org.jspecify.annotations.Nullable;
 
 /** JVM metrics ({@code jvm_*}): memory, garbage collection, threads and classes. */
 final class JvmMetrics {
-    private @Nullable PrometheusMeterRegistry registry;
-    private @Nullable JvmGcMetrics gcMetrics;
+    private static @Nullable PrometheusMeterRegistry registry;
+    private static @Nullable JvmGcMetrics gcMetrics;
+
+    private JvmMetrics() {}
 
     /** Returns the metrics in text format. The registry is created on the first call. */
-    synchronized String page() {
+    static synchronized String page() {
         if (registry == null) {
             PrometheusMeterRegistry current = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
             if (Platform.CURRENT.isJvm()) {

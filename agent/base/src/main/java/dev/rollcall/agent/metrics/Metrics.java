@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -23,26 +24,39 @@ public final class Metrics {
     /** Content type of {@link #page}. */
     public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
-    private record Family(String help, String type, Map<String, Object> series) {}
+    /** The series that have the same name. */
+    public static final class Family {
+        private final String type;
+        private final Map<String, Object> series = new ConcurrentSkipListMap<>();
+        private volatile String help;
+
+        private Family(String help, String type) {
+            this.help = help;
+            this.type = type;
+        }
+
+        /** Sets the description that the page shows. */
+        public void help(String text) {
+            help = text;
+        }
+    }
 
     private final Map<String, Family> families;
-    private final JvmMetrics jvm;
     /** Each removes one series that was registered with a function. */
     private final List<Runnable> removals = Collections.synchronizedList(new ArrayList<>());
 
     public Metrics() {
-        this(new ConcurrentSkipListMap<>(), new JvmMetrics());
+        this(new ConcurrentSkipListMap<>());
         ProcessMetrics.bind(this);
     }
 
-    private Metrics(Map<String, Family> families, JvmMetrics jvm) {
+    private Metrics(Map<String, Family> families) {
         this.families = families;
-        this.jvm = jvm;
     }
 
     /** Returns the same registry for a component that may end before the process, see {@link #unregister}. */
     public Metrics scope() {
-        return new Metrics(families, jvm);
+        return new Metrics(families);
     }
 
     /** Removes the series that were registered with a function through this object, so that they release their component. */
@@ -51,9 +65,10 @@ public final class Metrics {
         removals.clear();
     }
 
-    private void register(Map<String, Object> family, String key, Object function) {
-        family.put(key, function);
-        removals.add(() -> family.remove(key, function));
+    private Family register(Family family, String key, Object function) {
+        family.series.put(key, function);
+        removals.add(() -> family.series.remove(key, function));
+        return family;
     }
 
     /**
@@ -62,8 +77,12 @@ public final class Metrics {
      * @param labels alternating label names and values
      */
     public Counter counter(String name, String help, String... labels) {
-        Object series = family(name, help, "counter").computeIfAbsent(labels(labels), key -> new Counter());
-        return require(name, series, Counter.class);
+        return obtain(name, family(name, help, "counter"), labels, Counter.class, Counter::new);
+    }
+
+    /** Registers a counter whose value is read on each scrape. */
+    public Family counter(String name, DoubleSupplier value, String... labels) {
+        return register(family(name, "", "counter"), labels(labels), value);
     }
 
     /**
@@ -76,8 +95,7 @@ public final class Metrics {
 
     /** Returns the histogram with this name and labels, and registers it on the first call. */
     public Histogram histogram(String name, String help, double[] bounds, String... labels) {
-        Object series = family(name, help, "histogram").computeIfAbsent(labels(labels), key -> new Histogram(bounds));
-        return require(name, series, Histogram.class);
+        return obtain(name, family(name, help, "histogram"), labels, Histogram.class, () -> new Histogram(bounds));
     }
 
     /** Returns a counter per member, labelled with its hexadecimal id. */
@@ -101,42 +119,43 @@ public final class Metrics {
 
     /** Returns the gauge with this name and labels, and registers it on the first call. */
     public Gauge gauge(String name, String help, String... labels) {
-        Object series = family(name, help, "gauge").computeIfAbsent(labels(labels), key -> new Gauge());
-        return require(name, series, Gauge.class);
+        return obtain(name, family(name, help, "gauge"), labels, Gauge.class, Gauge::new);
     }
 
     /** Registers a gauge whose value is read on each scrape. The supplier must be fast and thread-safe. */
-    public void gauge(String name, String help, DoubleSupplier value, String... labels) {
-        register(family(name, help, "gauge"), labels(labels), value);
+    public Family gauge(String name, DoubleSupplier value, String... labels) {
+        return register(family(name, "", "gauge"), labels(labels), value);
     }
 
-    /** Registers a counter whose value is read on each scrape. */
+    public void gauge(String name, String help, DoubleSupplier value, String... labels) {
+        gauge(name, value, labels).help(help);
+    }
+
+    /** Registers a gauge that is 1 while a condition holds, else 0. */
+    public Family flag(String name, BooleanSupplier condition, String... labels) {
+        return gauge(name, () -> condition.getAsBoolean() ? 1 : 0, labels);
+    }
+
     public void functionCounter(String name, String help, DoubleSupplier value, String... labels) {
-        register(family(name, help, "counter"), labels(labels), value);
+        counter(name, value, labels).help(help);
     }
 
     /**
      * Registers series whose label values are determined on each scrape, such as peer ids.
      *
-     * @param type counter or gauge
+     * @param name that of a counter if it ends in {@code _total}, else that of a gauge
      * @param values current values by label value
      * @param labels additional labels, equal for all series
      */
-    public void dynamicSeries(
-            String name,
-            String help,
-            String type,
-            String label,
-            Supplier<Map<String, Double>> values,
-            String... labels) {
-        register(family(name, help, type), label, new DynamicSeries(label, values, List.of(labels)));
+    public Family series(String name, String label, Supplier<Map<String, Double>> values, String... labels) {
+        Family family = family(name, "", name.endsWith("_total") ? "counter" : "gauge");
+        return register(family, label, new DynamicSeries(label, values, List.of(labels)));
     }
 
     private record DynamicSeries(String label, Supplier<Map<String, Double>> values, List<String> labels) {
         String labels(String value) {
             List<String> all = new ArrayList<>(labels);
-            all.add(label);
-            all.add(value);
+            Collections.addAll(all, label, value);
             return Metrics.labels(all.toArray(new String[0]));
         }
     }
@@ -149,19 +168,19 @@ public final class Metrics {
             page.append("# TYPE ").append(name).append(' ').append(family.type).append('\n');
             family.series.forEach((labels, series) -> write(page, name, labels, series));
         });
-        page.append(jvm.page());
-        return page.toString();
+        return page.append(JvmMetrics.page()).toString();
     }
 
-    private Map<String, Object> family(String name, String help, String type) {
-        Family family = families.computeIfAbsent(name, key -> new Family(help, type, new ConcurrentSkipListMap<>()));
+    private Family family(String name, String help, String type) {
+        Family family = families.computeIfAbsent(name, key -> new Family(help, type));
         if (!family.type.equals(type)) {
             throw new IllegalArgumentException(name + " is a " + family.type + ", not a " + type);
         }
-        return family.series;
+        return family;
     }
 
-    private static <T> T require(String name, Object series, Class<T> type) {
+    private static <T> T obtain(String name, Family family, String[] labels, Class<T> type, Supplier<T> create) {
+        Object series = family.series.computeIfAbsent(labels(labels), key -> create.get());
         if (!type.isInstance(series)) {
             throw new IllegalArgumentException(name + " with these labels is not a " + type.getSimpleName());
         }

@@ -1,11 +1,13 @@
 package dev.rollcall.agent.metrics;
 
+import com.sun.management.UnixOperatingSystemMXBean;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.OperatingSystemMXBean;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.DoubleSupplier;
 import java.util.function.ToDoubleFunction;
 
 /** Process metrics of the operating system, with the standard names of Prometheus client libraries. */
@@ -19,47 +21,35 @@ final class ProcessMetrics {
     private ProcessMetrics() {}
 
     static void bind(Metrics metrics) {
+        metrics.gauge("process_resident_memory_bytes", () -> 1024 * number(STATUS, "VmRSS:"))
+                .help("Memory of the process that is in RAM.");
+        metrics.gauge("process_virtual_memory_bytes", () -> 1024 * number(STATUS, "VmSize:"))
+                .help("Address space of the process.");
+        metrics.gauge("process_virtual_memory_max_bytes", () -> number(LIMITS, ADDRESS_SPACE))
+                .help("Address space limit of the process; 2^64 if there is none.");
         metrics.gauge(
-                "process_resident_memory_bytes",
-                "Memory of the process that is in RAM.",
-                () -> 1024 * number(STATUS, "VmRSS:"));
-        metrics.gauge(
-                "process_virtual_memory_bytes",
-                "Address space of the process.",
-                () -> 1024 * number(STATUS, "VmSize:"));
-        metrics.gauge(
-                "process_virtual_memory_max_bytes",
-                "Address space limit of the process; 2^64 if there is none.",
-                () -> number(LIMITS, ADDRESS_SPACE));
-        metrics.gauge(
-                "process_start_time_seconds",
-                "When the process started, in seconds since 1970.",
-                () -> ManagementFactory.getRuntimeMXBean().getStartTime() / 1e3);
-        metrics.functionCounter(
-                "process_cpu_seconds_total",
-                "CPU time used, user and system.",
-                () -> unix(bean -> bean.getProcessCpuTime() / NANOS_PER_SECOND));
-        ToDoubleFunction<com.sun.management.UnixOperatingSystemMXBean> open = ProcessMetrics::openFiles;
-        ToDoubleFunction<com.sun.management.UnixOperatingSystemMXBean> most = bean -> bean.getMaxFileDescriptorCount();
-        metrics.gauge("process_open_fds", "Open file descriptors.", () -> unix(open));
-        metrics.gauge("process_max_fds", "Maximum number of open file descriptors.", () -> unix(most));
-        metrics.gauge("os_fd_used", "Open file descriptors.", () -> unix(open));
-        metrics.functionCounter(
-                "process_network_receive_bytes_total",
-                "Bytes received in the process's network namespace.",
-                () -> networkBytes("InOctets"));
-        metrics.functionCounter(
-                "process_network_transmit_bytes_total",
-                "Bytes sent in the process's network namespace.",
-                () -> networkBytes("OutOctets"));
-        metrics.gauge("os_fd_limit", "Maximum number of open file descriptors.", () -> unix(most));
+                        "process_start_time_seconds",
+                        () -> ManagementFactory.getRuntimeMXBean().getStartTime() / 1e3)
+                .help("When the process started, in seconds since 1970.");
+        metrics.counter("process_cpu_seconds_total", () -> unix(bean -> bean.getProcessCpuTime() / NANOS_PER_SECOND))
+                .help("CPU time used, user and system.");
+        DoubleSupplier open = () -> unix(ProcessMetrics::openFiles);
+        DoubleSupplier most = () -> unix(bean -> bean.getMaxFileDescriptorCount());
+        metrics.gauge("process_open_fds", "Open file descriptors.", open);
+        metrics.gauge("process_max_fds", most).help("Maximum number of open file descriptors.");
+        metrics.gauge("os_fd_used", open).help("Open file descriptors.");
+        metrics.counter("process_network_receive_bytes_total", () -> networkBytes("InOctets"))
+                .help("Bytes received in the process's network namespace.");
+        metrics.counter("process_network_transmit_bytes_total", () -> networkBytes("OutOctets"))
+                .help("Bytes sent in the process's network namespace.");
+        metrics.gauge("os_fd_limit", most).help("Maximum number of open file descriptors.");
     }
 
     /**
      * Returns the number of open file descriptors. The JVM counts them by opening a directory, which fails if none is
      * left.
      */
-    private static double openFiles(com.sun.management.UnixOperatingSystemMXBean bean) {
+    private static double openFiles(UnixOperatingSystemMXBean bean) {
         try {
             return bean.getOpenFileDescriptorCount();
         } catch (InternalError noneLeft) {
@@ -67,9 +57,9 @@ final class ProcessMetrics {
         }
     }
 
-    private static double unix(ToDoubleFunction<com.sun.management.UnixOperatingSystemMXBean> reading) {
+    private static double unix(ToDoubleFunction<UnixOperatingSystemMXBean> reading) {
         OperatingSystemMXBean bean = ManagementFactory.getOperatingSystemMXBean();
-        return bean instanceof com.sun.management.UnixOperatingSystemMXBean unix ? reading.applyAsDouble(unix) : 0;
+        return bean instanceof UnixOperatingSystemMXBean unix ? reading.applyAsDouble(unix) : 0;
     }
 
     /** Returns the first number after a key: the size in {@code VmRSS: 123456 kB}, or a soft limit. 0 if the file does not exist. */

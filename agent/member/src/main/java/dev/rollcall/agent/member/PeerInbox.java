@@ -1,10 +1,10 @@
 package dev.rollcall.agent.member;
 
-import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.member.consensus.Consensus;
 import dev.rollcall.agent.member.consensus.Proposals;
 import dev.rollcall.agent.member.lease.LeaseRouter;
 import dev.rollcall.agent.member.membership.MemberRemoval;
+import dev.rollcall.agent.member.metrics.MemberEvents;
 import dev.rollcall.agent.peer.PeerEvents;
 import dev.rollcall.agent.peer.Refusal;
 import dev.rollcall.agent.peer.message.Forward;

@@ -3,9 +3,9 @@ package dev.rollcall.agent.member;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.member.api.NoMemberEvents;
 import dev.rollcall.agent.member.consensus.Consensus;
+import dev.rollcall.agent.member.metrics.MemberEvents;
 import dev.rollcall.agent.peer.message.FrameType;
 import io.vertx.core.buffer.Buffer;
 import org.junit.jupiter.params.ParameterizedTest;

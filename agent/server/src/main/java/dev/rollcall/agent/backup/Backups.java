@@ -43,16 +43,14 @@ public final class Backups {
         this.directory =
                 new BackupDirectory(config.directory(), name, member.info().clusterId());
         thread.setDaemon(true);
+        metrics.gauge("rollcall_backup_age_seconds", this::ageSeconds)
+                .help("Age of the last good backup of this member; infinite if there is none.");
         metrics.gauge(
-                "rollcall_backup_age_seconds",
-                "Age of the last good backup of this member; infinite if there is none.",
-                this::ageSeconds);
-        metrics.gauge(
-                "rollcall_backup_interval_seconds",
-                "Configured time between two backups.",
-                () -> config.interval().toMillis() / 1e3);
-        metrics.gauge(
-                "rollcall_backup_failures", "Attempts that have failed since the last good backup.", failures::get);
+                        "rollcall_backup_interval_seconds",
+                        () -> config.interval().toMillis() / 1e3)
+                .help("Configured time between two backups.");
+        metrics.gauge("rollcall_backup_failures", failures::get)
+                .help("Attempts that have failed since the last good backup.");
     }
 
     public void start() {

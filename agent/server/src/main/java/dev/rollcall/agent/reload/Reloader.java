@@ -39,10 +39,8 @@ public final class Reloader {
     public Reloader(Vertx vertx, ServiceSource source, Metrics metrics) {
         this.vertx = vertx;
         this.source = source;
-        metrics.gauge(
-                "rollcall_reload_failed",
-                "1 if the last reload of the services files has failed.",
-                () -> failed ? 1 : 0);
+        metrics.flag("rollcall_reload_failed", () -> failed)
+                .help("1 if the last reload of the services files has failed.");
     }
 
     /** @param apply replaces the configured services, or fails and changes nothing */

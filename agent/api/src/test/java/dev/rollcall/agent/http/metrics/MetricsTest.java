@@ -7,11 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.etcd.rpc.GrpcMetrics;
 import dev.rollcall.agent.etcd.rpc.GrpcMetrics.CallMeter;
+import dev.rollcall.agent.member.EtcdMetrics;
 import dev.rollcall.agent.member.IdleMemberInfo;
-import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.member.api.RequestTimes;
-import dev.rollcall.agent.member.metrics.EtcdMetrics;
-import dev.rollcall.agent.member.metrics.EventMetrics;
+import dev.rollcall.agent.member.metrics.MemberEvents;
 import dev.rollcall.agent.member.metrics.RequestDurations;
 import dev.rollcall.agent.metrics.Counter;
 import dev.rollcall.agent.metrics.Metrics;
@@ -208,7 +207,7 @@ class MetricsTest {
     }
 
     private MemberEvents events() {
-        return new EventMetrics(metrics, () -> false) {
+        return new MemberEvents(metrics, () -> false) {
             @Override
             public void mustLeave(String why) {}
         };

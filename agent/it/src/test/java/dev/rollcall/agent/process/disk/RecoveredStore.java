@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.etcd.EmptyStateImage;
 import dev.rollcall.raft.core.Entry;
-import dev.rollcall.raft.driver.RecoveredLog;
+import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.apply.StateLimits;

@@ -2,7 +2,7 @@ package dev.rollcall.agent.member.apply;
 
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.member.api.RevisionNotifier;
-import dev.rollcall.raft.driver.RecoveredLog;
+import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.sqlite.ProgressFile;
 import java.util.OptionalLong;

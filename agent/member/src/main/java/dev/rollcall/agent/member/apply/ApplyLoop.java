@@ -1,6 +1,5 @@
 package dev.rollcall.agent.member.apply;
 
-import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.member.api.RevisionNotifier;
 import dev.rollcall.agent.member.consensus.CompletionBatch;
 import dev.rollcall.agent.member.consensus.Consensus;
@@ -10,6 +9,7 @@ import dev.rollcall.agent.member.consensus.Proposals;
 import dev.rollcall.agent.member.consensus.ResponseMemory;
 import dev.rollcall.agent.member.consensus.SerialExecutor;
 import dev.rollcall.agent.member.lease.LeaderLeases;
+import dev.rollcall.agent.member.metrics.MemberEvents;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
 import dev.rollcall.raft.core.SnapshotMeta;

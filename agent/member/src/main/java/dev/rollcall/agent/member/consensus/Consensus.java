@@ -1,6 +1,6 @@
 package dev.rollcall.agent.member.consensus;
 
-import dev.rollcall.agent.member.api.MemberEvents;
+import dev.rollcall.agent.member.metrics.MemberEvents;
 import dev.rollcall.agent.peer.Peers;
 import dev.rollcall.raft.codec.MessageCodec;
 import dev.rollcall.raft.core.Entry;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.member.consensus;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.member.api.MemberEvents;
+import dev.rollcall.agent.member.metrics.MemberEvents;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.raft.core.ChangeResult;
 import dev.rollcall.raft.core.MembershipChange;

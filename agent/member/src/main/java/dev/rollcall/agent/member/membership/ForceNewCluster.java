@@ -9,7 +9,7 @@ import dev.rollcall.raft.core.ConfigEntry;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
 import dev.rollcall.raft.core.Membership;
-import dev.rollcall.raft.driver.RecoveredLog;
+import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.member.MemberRow;

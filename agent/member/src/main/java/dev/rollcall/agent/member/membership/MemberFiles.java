@@ -10,7 +10,7 @@ import dev.rollcall.net.heap.FreeHeap;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
-import dev.rollcall.raft.driver.RecoveredLog;
+import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.storage.api.MemberUpdateRequest;
 import dev.rollcall.storage.apply.Command;
 import dev.rollcall.storage.apply.CommandKind;

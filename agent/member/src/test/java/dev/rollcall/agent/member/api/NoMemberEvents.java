@@ -1,17 +1,13 @@
 package dev.rollcall.agent.member.api;
 
-import dev.rollcall.raft.core.SoftState;
+import dev.rollcall.agent.member.metrics.MemberEvents;
+import dev.rollcall.agent.metrics.Metrics;
 
-/** Ignores the events of a member. */
-public final class NoMemberEvents implements MemberEvents {
-    @Override
-    public void logCommitted(long nanos) {}
-
-    @Override
-    public void stateCommitted(long nanos) {}
-
-    @Override
-    public void leaderChanged(SoftState now) {}
+/** Records the events of a member where nobody reads them. */
+public final class NoMemberEvents extends MemberEvents {
+    public NoMemberEvents() {
+        super(new Metrics(), () -> false);
+    }
 
     @Override
     public void mustLeave(String why) {}

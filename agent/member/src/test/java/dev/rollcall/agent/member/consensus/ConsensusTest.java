@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.member.api.NoMemberEvents;
+import dev.rollcall.agent.member.metrics.MemberEvents;
 import dev.rollcall.raft.core.Message;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;

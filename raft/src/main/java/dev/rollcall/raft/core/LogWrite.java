@@ -1,8 +1,5 @@
-package dev.rollcall.raft.driver;
+package dev.rollcall.raft.core;
 
-import dev.rollcall.raft.core.Entry;
-import dev.rollcall.raft.core.HardState;
-import dev.rollcall.raft.core.SnapshotMeta;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param seq number of the write; 1 for the first, then consecutive. Writes are reported as durable in this order
  * @param hardState new hard state, null if unchanged
- * @param snapshot null, or a snapshot that passed {@link SnapshotStore#verify}. The log then deletes all its entries
+ * @param snapshot null, or a snapshot that passed {@code SnapshotStore.verify}. The log then deletes all its entries
  *     and starts after {@code (snapshot.index, snapshot.term)}, and a restart recovers the state from the snapshot
  * @param entries consecutive entries; existing entries from the index of the first one are deleted
  */

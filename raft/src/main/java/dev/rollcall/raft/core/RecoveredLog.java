@@ -1,8 +1,5 @@
-package dev.rollcall.raft.driver;
+package dev.rollcall.raft.core;
 
-import dev.rollcall.raft.core.Entry;
-import dev.rollcall.raft.core.HardState;
-import dev.rollcall.raft.core.TermRun;
 import java.util.List;
 
 /**

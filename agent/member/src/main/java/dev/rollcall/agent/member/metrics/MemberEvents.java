@@ -1,6 +1,5 @@
 package dev.rollcall.agent.member.metrics;
 
-import dev.rollcall.agent.member.api.MemberEvents;
 import dev.rollcall.agent.metrics.Counter;
 import dev.rollcall.agent.metrics.Gauge;
 import dev.rollcall.agent.metrics.Histogram;
@@ -13,8 +12,11 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 
-/** Records the events of a member in metrics with etcd's names. A subclass handles the removal of the member. */
-public abstract class EventMetrics implements MemberEvents {
+/**
+ * Records the events of a member in metrics with etcd's names. A subclass handles the removal of the member.
+ * Called on the member's threads, must not block.
+ */
+public abstract class MemberEvents {
     /** Weight of the latest sample in a moving average. */
     private static final double WEIGHT = 0.1;
 
@@ -41,7 +43,7 @@ public abstract class EventMetrics implements MemberEvents {
     private final SnapshotTransfers received;
 
     /** @param leader whether this member is the leader */
-    protected EventMetrics(Metrics metrics, BooleanSupplier leader) {
+    protected MemberEvents(Metrics metrics, BooleanSupplier leader) {
         this.metrics = metrics;
         this.leader = leader;
         wal = metrics.histogram(
@@ -81,33 +83,31 @@ public abstract class EventMetrics implements MemberEvents {
                 "etcd_network_peer_round_trip_time_seconds", "Round-trip time to each peer.", 0.0001, 16, "To");
         sent = new SnapshotTransfers(metrics, "send", "To");
         received = new SnapshotTransfers(metrics, "receive", "From");
-        metrics.gauge(
-                "rollcall_wal_fsync_recent_seconds",
-                "Average duration of the latest fsyncs of the Raft log.",
-                () -> recentWalSeconds);
-        metrics.gauge(
-                "etcd_disk_wal_write_bytes_total", "Bytes of the entries written to the Raft log.", walBytes::sum);
+        metrics.gauge("rollcall_wal_fsync_recent_seconds", () -> recentWalSeconds)
+                .help("Average duration of the latest fsyncs of the Raft log.");
+        metrics.gauge("etcd_disk_wal_write_bytes_total", walBytes::sum)
+                .help("Bytes of the entries written to the Raft log.");
     }
 
-    @Override
+    /** A batch of log entries became durable with one fsync. */
     public void logCommitted(long nanos) {
         wal.recordNanos(nanos);
         double before = recentWalSeconds; // only the log writer changes it
         recentWalSeconds = before + WEIGHT * (nanos / 1e9 - before);
     }
 
-    @Override
+    /** A batch of log entries was written. The time does not include the fsync. */
     public void logWritten(long nanos, long bytes) {
         walWrites.recordNanos(nanos);
         walBytes.add(bytes);
     }
 
-    @Override
+    /** The state file was written. */
     public void stateCommitted(long nanos) {
         state.recordNanos(nanos);
     }
 
-    @Override
+    /** This member applied a command. A command that did not succeed changed nothing. */
     public void applied(CommandKind kind, boolean succeeded, long nanos) {
         commands.record(kind, succeeded, nanos);
         if (kind == CommandKind.MEMBER_PROMOTE && succeeded && leader.getAsBoolean()) {
@@ -115,54 +115,65 @@ public abstract class EventMetrics implements MemberEvents {
         }
     }
 
-    @Override
+    /** This member is leader and refused to promote a learner. */
     public void promotionRefused(String reason) {
-        metrics.counter(
-                        "etcd_server_learner_promote_failures",
-                        "Promotions rejected while this member was the leader.",
-                        "Reason",
-                        reason)
+        String help = "Promotions rejected while this member was the leader.";
+        metrics.counter("etcd_server_learner_promote_failures", help, "Reason", reason)
                 .increment();
     }
 
-    @Override
+    /** The apply thread deleted one part of the compacted revisions. */
     public void compactionStep(long nanos) {
         compactionPauses.record((double) TimeUnit.NANOSECONDS.toMillis(nanos));
     }
 
-    @Override
+    /** A compaction has deleted all its revisions, in this time since the first part. */
     public void compacted(long nanos) {
         compactions.record((double) TimeUnit.NANOSECONDS.toMillis(nanos));
         lastCompaction.set((double) TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis()));
     }
 
-    @Override
+    /** A snapshot of the state was saved for a client. */
     public void copied(long nanos) {
         copies.recordNanos(nanos);
     }
 
-    @Override
+    /** The state file was defragmented. */
     public void defragmented(long nanos) {
         defragmentations.recordNanos(nanos);
     }
 
-    @Override
+    /** Round-trip time of a probe to this peer. */
     public void roundTrip(long peer, long nanos) {
         roundTrips.apply(peer).recordNanos(nanos);
     }
 
-    @Override
+    /** The transfer of a snapshot to or from this peer began. */
     public void snapshotBegan(SnapshotCounts.Step step, long peer) {
         (step == SnapshotCounts.Step.SEND ? sent : received).began(peer);
     }
 
-    @Override
+    /**
+     * The transfer of a snapshot to or from this peer ended.
+     *
+     * @param complete false if it failed
+     */
     public void snapshotEnded(SnapshotCounts.Step step, long peer, boolean complete, long nanos) {
         (step == SnapshotCounts.Step.SEND ? sent : received).ended(peer, complete, nanos);
     }
 
-    @Override
+    /** The leader changed, or is unknown now. */
     public void leaderChanged(SoftState now) {
         leaders.increment();
     }
+
+    /** This member receives no more entries, because it was removed or replaced. {@link #mustLeave} follows. */
+    public void excluded() {}
+
+    /**
+     * This member was removed from its cluster or replaced: the process must end.
+     *
+     * @param why one line for the operator
+     */
+    public abstract void mustLeave(String why);
 }
