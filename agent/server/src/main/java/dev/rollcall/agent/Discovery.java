@@ -47,6 +47,7 @@ import dev.rollcall.registry.local.LocalServicesOptions;
 import dev.rollcall.registry.local.Reconfiguration;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
@@ -253,9 +254,10 @@ final class Discovery {
                 config.discovery().holdUsedOnly(),
                 config.discovery().heldServices(),
                 config.storage().dataDir().resolve(USED_SERVICES));
+        String given = config.discovery().datacenter();
         table.sites()
                 .configure(
-                        config.discovery().datacenter(),
+                        given.isEmpty() ? SiteDirectory.DEFAULT_NAME : given,
                         HeapShares.ofThisProcess().siteBytes(),
                         held);
         if (config.identity().role() != ConfiguredRole.VOTER) {

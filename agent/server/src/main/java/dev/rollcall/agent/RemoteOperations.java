@@ -112,6 +112,10 @@ final class RemoteOperations {
         this.registrar = new Registrar(registry, requests, config.identity().agentId(), zone);
         Supplier<Future<JsonArray>> members = () -> membersAreAgents()
                 .compose(yes -> yes ? stores.members().get() : Future.succeededFuture(new JsonArray()));
+        if (!config.discovery().datacenter().isEmpty()) {
+            registry.services().site().expect(config.discovery().datacenter(), reader);
+            table.ready().onSuccess(ready -> new DatacenterWarning(vertx, config, role, table, members).check(1));
+        }
         this.agentRoutes = new AgentListRoutes(
                 new AgentList(reader, loop::currentTimeMillis, maxBytes), presence, members, table, gate);
         this.node = registry.services().node();

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param usesMore whether {@code uses} has reached its limit
  * @param vanished when its lease was found to have expired; null before
  * @param conflicts its instances, as {@code service/id}, that another agent has registered
+ * @param datacenter as it was given; empty for none, and null if the agent has not told
  */
 public record AgentRecord(
         String id,
@@ -40,7 +41,8 @@ public record AgentRecord(
         boolean usesMore,
         @Nullable Instant vanished,
         NodeState node,
-        List<String> conflicts) {
+        List<String> conflicts,
+        @Nullable String datacenter) {
     public static final String PREFIX = "rollcall/agents/";
     public static final String ALIVE = "/alive";
 
@@ -92,6 +94,9 @@ public record AgentRecord(
                 .put("started", started == null ? null : started.toString())
                 .put("services", new JsonArray(services))
                 .put("instances", instances);
+        if (datacenter != null) {
+            json.put("datacenter", datacenter);
+        }
         if (!conflicts.isEmpty()) {
             json.put("conflicts", new JsonArray(conflicts));
         }
@@ -121,7 +126,8 @@ public record AgentRecord(
                     json.texts("conflicts").stream()
                             .filter(name -> name.matches("[a-z0-9-]{1,63}/[a-z0-9-]{1,63}"))
                             .limit(MAX_CONFLICTS)
-                            .toList());
+                            .toList(),
+                    json.has("datacenter") ? text(json, "datacenter") : null);
         } catch (InvalidServiceException malformed) {
             return null;
         }
@@ -156,6 +162,7 @@ public record AgentRecord(
                 NodeState.NONE,
                 conflicts.stream()
                         .filter(name -> readable.contains(name.substring(0, name.indexOf('/'))))
-                        .toList());
+                        .toList(),
+                datacenter);
     }
 }

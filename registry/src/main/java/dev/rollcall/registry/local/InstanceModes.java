@@ -91,7 +91,7 @@ final class InstanceModes {
     }
 
     boolean isDraining() {
-        return drain != Drain.NONE || maintenanceReason() != null;
+        return drain != Drain.NONE || maintenanceReason() != null || shared.siteRefusal() != null;
     }
 
     InstanceOverride override() {
@@ -102,7 +102,8 @@ final class InstanceModes {
     String nextReason(Status status, String ofChecks) {
         endReason = status == Status.PASSING ? endReason : "";
         if (isDraining()) {
-            return PlainText.escape(Objects.requireNonNullElse(maintenanceReason(), drain.reason));
+            String cause = Objects.requireNonNullElse(shared.siteRefusal(), drain.reason);
+            return PlainText.escape(Objects.requireNonNullElse(maintenanceReason(), cause));
         }
         return ofChecks.isEmpty() ? endReason : ofChecks;
     }

@@ -291,6 +291,10 @@ final class InstanceReconciler implements SharedLease.Holder {
     }
 
     void noteRefusal(Throwable cause) {
+        if (cause instanceof RegistrationRefusedException ofSite) {
+            refusal = ofSite.reason();
+            endWaiters(waiter -> waiter.fail(ofSite));
+        }
         if (!isRefusal(cause)) {
             return;
         }
@@ -319,6 +323,14 @@ final class InstanceReconciler implements SharedLease.Holder {
         updateKeys(wanted);
         if (!keys.loaded() || desired.goal() == Goal.UNCHANGED) {
             return Future.succeededFuture();
+        }
+        Future<?> site =
+                shared.isExternal() ? Future.succeededFuture() : shared.site().decided();
+        if (!site.succeeded()) {
+            return site.compose(known -> step());
+        }
+        if (shared.siteRefusal() != null) {
+            return leaveSite();
         }
         Instance stored = storedInstance();
         if (!epochAdjusted && !keys.isAssumed()) {
@@ -360,6 +372,23 @@ final class InstanceReconciler implements SharedLease.Holder {
             return waits && awaitsProbes(stored, wanted, request) ? Future.succeededFuture() : write(wanted, null, 0);
         }
         return writeUnderLease(wanted, waits ? stored : null);
+    }
+
+    /**
+     * Drains the record before it goes, so that it does not count as lost, and fails with the refusal. A record that this run has
+     * neither written nor been handed may be that of a namesake which belongs to the site.
+     */
+    private Future<Void> leaveSite() {
+        Pair record = keys.instance().pair();
+        Instance own = ownRecord();
+        if (record != null
+                && own != null
+                && own.status() != Status.DRAINING
+                && (lease() != null || InstanceRecord.isHandedOver(record.value()))) {
+            return write(desired.instance(agent), null, record.lease()).compose(drained -> step());
+        }
+        desired.modes().drainRecorded(0);
+        return leaveLeases(0).compose(left -> shared.site().unlessRefused(toString()));
     }
 
     /** An external record says more than a checker without results knows. A missing one may have been deleted as dead. */

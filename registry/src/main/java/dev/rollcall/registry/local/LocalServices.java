@@ -103,6 +103,7 @@ public final class LocalServices {
                 agent,
                 new HostAddresses(),
                 new AgentUser(),
+                new SiteGuard(loop, table, () -> registrations().refreshStarted()),
                 new Owner());
         this.registrations = new Registrations(shared, options.configured(), options.runtimeCommands());
         this.node = new LocalNode(shared, registrations, this::saveAll);
@@ -207,6 +208,11 @@ public final class LocalServices {
     }
 
     @API(status = API.Status.INTERNAL)
+    public SiteGuard site() {
+        return shared.site();
+    }
+
+    @API(status = API.Status.INTERNAL)
     public Handover handover() {
         return handover;
     }
@@ -295,7 +301,11 @@ public final class LocalServices {
      */
     public Future<Void> register(ServiceDefinition definition, boolean keepChecks) {
         String id = String.valueOf(definition.id());
-        return redefine(definition.name(), id, () -> registrations.register(definition, keepChecks, user));
+        BooleanSupplier change = () -> registrations.register(definition, keepChecks, user);
+        if (site().refusal() == null) {
+            return redefine(definition.name(), id, change);
+        }
+        return site().admit(definition.name()).compose(renamed -> redefine(definition.name(), id, change));
     }
 
     /**

@@ -130,7 +130,8 @@ public final class Presence {
                         .filter(one -> one.reconciler().isInConflict())
                         .map(Registration::name)
                         .limit(AgentRecord.MAX_CONFLICTS)
-                        .toList());
+                        .toList(),
+                shared.site().datacenter());
     }
 
     private void expireUses() {

@@ -121,11 +121,30 @@ final class Registration {
             AgentIdentity agent,
             HostAddresses addresses,
             AgentUser user,
+            SiteGuard site,
             Owner owner) {
         Shared external(AgentIdentity node, HostAddresses ofNode, Supplier<List<Compare>> fence, Owner checker) {
             InstanceOrigin external = InstanceOrigin.EXTERNAL;
             return new Shared(
-                    loop, store, external, leases, fence, watchStarts, retries, probes, node, ofNode, user, checker);
+                    loop,
+                    store,
+                    external,
+                    leases,
+                    fence,
+                    watchStarts,
+                    retries,
+                    probes,
+                    node,
+                    ofNode,
+                    user,
+                    site,
+                    checker);
+        }
+
+        /** See {@link SiteGuard#refusal}. External services belong to the cluster, whichever agent checks them. */
+        @Nullable
+        String siteRefusal() {
+            return isExternal() ? null : site.refusal();
         }
 
         boolean isExternal() {

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-/** The store has refused to write an instance, because it is full or denies the user of the agent. */
+/** An instance is not written, because the store is full, denies the user of the agent, or is that of another site. */
 public final class RegistrationRefusedException extends RuntimeException {
     private final String reason;
     private final boolean denied;

@@ -38,7 +38,8 @@ class StoredHostsTest {
                 false,
                 null,
                 NodeState.NONE,
-                List.of());
+                List.of(),
+                "");
         return change(id + "/" + start, agent.encode(), false);
     }
 

@@ -57,6 +57,8 @@ public final class ManualCluster implements AutoCloseable {
     /** Of the agents that start from now on. */
     Duration drainDelay = Duration.ZERO;
 
+    String datacenter = "";
+
     public ManualCluster(Path directory) {
         this.directory = directory;
     }
@@ -105,6 +107,9 @@ public final class ManualCluster implements AutoCloseable {
             external = new ExternalServices(loop, store, table);
             checker = new ExternalChecker(services, external);
             presence = new Presence(services, table, new Presence.Self("", "eu-1", "7", () -> "client"));
+            if (!datacenter.isEmpty()) {
+                services.site().expect(datacenter, store);
+            }
             table.start();
             services.start();
             services.setHostAddress("10.0.0." + name.length());

@@ -2,6 +2,7 @@ package dev.rollcall.agent.cli;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.cli.doctor.FleetChecks;
 import dev.rollcall.agent.cli.http.LinkProblems;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.TxnParts;
@@ -21,6 +22,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -150,13 +152,28 @@ final class SiteCommand {
             description = "Gives this cluster its name. Agents with another --datacenter then register nothing.",
             footer = {"", "Example: rollcall site name east"})
     static final class Name extends Change {
+        @Option(names = "--force", description = "accepts a name other than the --datacenter of the voters")
+        private boolean force;
+
         @Override
         void change(JsonReader sites) {
             if (!get(SiteLink.DEFINITIONS + site).isEmpty()) {
                 throw new CommandException(site + " is a linked site: choose another name");
             }
+            List<JsonReader> shutOut = FleetChecks.outside(site, agentHttp(), endpoints());
+            List<JsonReader> voters = shutOut.stream()
+                    .filter(agent -> !agent.text("role").equals("client"))
+                    .toList();
+            if (!voters.isEmpty() && !force) {
+                throw new CommandException("this name contradicts the voters: " + FleetChecks.withDatacenters(voters)
+                        + " would register nothing; check --endpoints and the name, or add --force");
+            }
             execute(set(SiteDirectory.NAME_KEY, site), set(SiteDirectory.IN_USE_KEY, "true"));
             printResult(JsonObject.of("site", site), "this site is " + site);
+            if (!shutOut.isEmpty()) {
+                report("these agents now register nothing, and their instances leave: "
+                        + FleetChecks.withDatacenters(shutOut));
+            }
         }
     }
 }

@@ -10,6 +10,7 @@ import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.external.ExternalServices.Entry;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.RequestFailedException;
+import dev.rollcall.registry.local.SiteGuard;
 import dev.rollcall.registry.local.StoreWriter;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
@@ -32,6 +33,7 @@ public final class ExternalRegistrar {
     private final ExternalNodes nodes;
     private final NodeList listed;
     private final InstanceFinder finder;
+    private final SiteGuard site;
 
     /** A change of a node, and of at most one service on it. */
     public interface Request {
@@ -60,6 +62,7 @@ public final class ExternalRegistrar {
         this.nodes = nodes;
         this.listed = listed;
         this.finder = registrar.finder();
+        this.site = registrar.site();
     }
 
     /** Returns the definitions, for reading. */
@@ -70,7 +73,8 @@ public final class ExternalRegistrar {
     /** Registers a service without a node, or replaces its definition. */
     public Future<Instance> register(Permit permit, ServiceDefinition given) {
         return permit.require(List.of(given.name()))
-                .compose(owner ->
+                .compose(owner -> site.admit(given.name()))
+                .compose(admitted ->
                         given.id() == null ? putWithDerivedId(permit, given) : put(permit, given, earlier -> true));
     }
 
@@ -101,7 +105,8 @@ public final class ExternalRegistrar {
     /** @param dryRun whether to fail as the request would, and write nothing */
     public Future<?> register(Permit permit, Request request, boolean dryRun) {
         Change change = new Change(permit, request, dryRun);
-        return request.serviceId().isEmpty() ? change.ofNode() : change.ofService();
+        return site.admit(change.name)
+                .compose(admitted -> (request.serviceId().isEmpty() ? change.ofNode() : change.ofService()).mapEmpty());
     }
 
     /** The steps of one {@link Request}. */

@@ -14,6 +14,7 @@ import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.local.OverrideChange;
 import dev.rollcall.registry.local.Reconfiguration;
 import dev.rollcall.registry.local.RegistrationState;
+import dev.rollcall.registry.local.SiteGuard;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
@@ -76,6 +77,10 @@ public final class Registrar {
         this.checks = new CheckRegistrar(services, finder, table);
         this.agent = agent;
         this.zone = zone;
+    }
+
+    SiteGuard site() {
+        return services.site();
     }
 
     InstanceFinder finder() {

@@ -187,7 +187,7 @@ public record AgentConfig(
      * @param drainDelay time to wait after draining an instance, so that clients stop using it
      * @param pidFile file for scripts that drain with a signal; null for none
      * @param catalog whether filtered queries are enabled
-     * @param datacenter name of the datacenter in responses of the Consul API
+     * @param datacenter the site that this agent belongs to; empty if none was given
      * @param zone zone of this agent; empty for none
      * @param protection whether endpoint lists are protected against mass loss
      * @param scriptChecks whether services that register themselves may have command checks

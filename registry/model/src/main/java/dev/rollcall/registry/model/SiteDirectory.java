@@ -1,12 +1,15 @@
 package dev.rollcall.registry.model;
 
 import io.vertx.core.json.Json;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apiguardian.api.API;
@@ -47,6 +50,15 @@ public record SiteDirectory(
     /** Returns the directory of a cluster without sites. */
     public static SiteDirectory of(String configured) {
         return new SiteDirectory(configured, "", ServiceRules.NONE, Map.of(), Map.of(), false);
+    }
+
+    /** Returns the most frequent datacenter; empty for none. In a tie, the default loses. */
+    public static String prevailing(Collection<String> datacenters) {
+        Comparator<String> byCount = Comparator.comparing(one -> Collections.frequency(datacenters, one));
+        return new TreeSet<>(datacenters)
+                .stream()
+                        .max(byCount.thenComparing(one -> !one.equals(DEFAULT_NAME)))
+                        .orElse("");
     }
 
     /** Returns its argument if a site can have this name, or throws {@link InvalidServiceException}. */

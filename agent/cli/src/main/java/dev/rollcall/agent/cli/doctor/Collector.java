@@ -8,6 +8,7 @@ import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.client.wire.Daemons;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.SiteDirectory;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -80,7 +81,7 @@ final class Collector {
                 run(() -> forEach(agents, agent -> report(agent, leader)));
         CompletableFuture<List<JsonReader>> services = run(() -> services(endpoints));
         CompletableFuture<List<JsonReader>> events = run(() -> history(endpoints));
-        CompletableFuture<List<JsonReader>> listed = run(() -> list(endpoints, "/v1/agents", "agents"));
+        CompletableFuture<List<JsonReader>> listed = run(() -> listed(endpoints, members));
         Map<Endpoint, PortState> states = forEach(new LinkedHashSet<>(urls.values()), PortState::of);
         Map<String, PortState> ports = new LinkedHashMap<>();
         urls.forEach((url, endpoint) -> ports.put(url, states.get(endpoint)));
@@ -94,6 +95,41 @@ final class Collector {
                 services.join(),
                 events.join(),
                 listed.join());
+    }
+
+    /** Returns all agents. Members that have not recorded their datacenter are asked for it. */
+    List<JsonReader> listed(List<Endpoint> endpoints, List<ListedMember> members) {
+        List<JsonReader> agents = list(endpoints, "/v1/agents", "agents");
+        Map<String, JsonReader> unknown = agents.stream()
+                .filter(agent -> !agent.has("datacenter") && !agent.text("role").equals("client"))
+                .collect(Collectors.toMap(agent -> agent.text("id"), agent -> agent, (first, namesake) -> first));
+        List<Endpoint> urls = members.stream()
+                .filter(member -> member.responds() && unknown.containsKey(member.label()))
+                .flatMap(member -> member.clientUrls().stream())
+                .map(Endpoint::parse)
+                .toList();
+        for (JsonReader self : forEach(urls, this::withDatacenter).values()) {
+            JsonReader agent = unknown.get(self.text("id"));
+            if (agent != null) {
+                agent.source().put("datacenter", self.text("datacenter"));
+            }
+        }
+        return agents;
+    }
+
+    /** Returns the id and the datacenter of an agent, or nothing. Before 0.3.0, a given default looks like none. */
+    private JsonReader withDatacenter(Endpoint endpoint) {
+        try {
+            JsonReader own = api.get(endpoint, "/v1/agent").json();
+            if (own.has("datacenter")) {
+                return own;
+            }
+            JsonReader self = api.get(endpoint, "/v1/agent/self").json().child("Config");
+            String given = self.text("Datacenter").equals(SiteDirectory.DEFAULT_NAME) ? "" : self.text("Datacenter");
+            return new JsonReader(JsonObject.of("id", self.text("NodeName"), "datacenter", given));
+        } catch (IOException | InvalidServiceException e) {
+            return new JsonReader(new JsonObject());
+        }
     }
 
     /** Replaces a list without sizes and alarms by that of a member that runs a later release, if there is one. */
@@ -130,7 +166,7 @@ final class Collector {
     }
 
     /** Returns the members that an agent lists; empty if it does not respond or is not connected to a member. */
-    private List<ListedMember> members(Endpoint endpoint) {
+    List<ListedMember> members(Endpoint endpoint) {
         try {
             HttpResult response = api.get(endpoint, "/v1/members");
             return response.ok() ? ListedMember.parse(response) : List.of();

@@ -1,16 +1,19 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
+import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.SiteDirectory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Checks the list of all agents. It includes the client agents, which are too many to contact and often listen on localhost. */
-final class FleetChecks {
+public final class FleetChecks {
     private static final int MAX_NAMES = 5;
 
     private FleetChecks() {}
@@ -40,6 +43,7 @@ final class FleetChecks {
                 .filter(agent -> agent.has("conflicts"))
                 .limit(MAX_NAMES)
                 .forEach(agent -> findings.add(conflict(agent, alive)));
+        datacenters(alive).ifPresent(findings::add);
         int clients = withValue(alive, "role", "client").size();
         Map<String, List<JsonReader>> versions = alive.stream()
                 .filter(agent -> !agent.text("version").isEmpty())
@@ -60,6 +64,49 @@ final class FleetChecks {
                 alive.size() + (alive.size() == 1 ? " agent, " : " agents, ") + clients + " of them client agents"
                         + (vanished.isEmpty() ? "" : "; " + vanished.size() + " more vanished: " + ids(vanished)),
                 findings);
+    }
+
+    /** Compares with the name of the cluster, or else with its voters. On etcd, the agents have only each other. */
+    private static Optional<Finding> datacenters(List<JsonReader> alive) {
+        String named = alive.isEmpty() ? "" : alive.get(0).text("site");
+        List<JsonReader> known = withValue(alive, "role", "voter").stream()
+                .filter(voter -> voter.has("datacenter"))
+                .toList();
+        List<String> names = (known.isEmpty() ? outside("", alive) : known)
+                .stream()
+                        .map(agent -> agent.text("datacenter"))
+                        .map(given -> given.isEmpty() ? SiteDirectory.DEFAULT_NAME : given)
+                        .toList();
+        String site = named.isEmpty() ? SiteDirectory.prevailing(names) : named;
+        String others = known.isEmpty() ? ids(withValue(alive, "datacenter", site)) : "the voters";
+        String problem = named.isEmpty()
+                ? "the datacenter of " + others + " is " + site + ", and its traffic also reaches "
+                : "this site is " + site + ", which shuts out ";
+        List<JsonReader> strangers = outside(site, alive);
+        return strangers.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        new Finding(problem + withDatacenters(strangers), "correct their --join or --datacenter"));
+    }
+
+    /** Returns the running agents that were given another datacenter. */
+    public static List<JsonReader> outside(String site, AgentApi api, List<Endpoint> endpoints) {
+        Collector collector = new Collector(api);
+        List<ListedMember> members =
+                endpoints.stream().flatMap(at -> collector.members(at).stream()).toList();
+        return outside(site, withValue(collector.listed(endpoints, members), "state", "alive"));
+    }
+
+    private static List<JsonReader> outside(String site, List<JsonReader> agents) {
+        return agents.stream()
+                .filter(agent -> !List.of("", site).contains(agent.text("datacenter")))
+                .toList();
+    }
+
+    public static String withDatacenters(List<JsonReader> agents) {
+        return some(agents.stream()
+                .map(agent -> agent.text("id") + " (--datacenter " + agent.text("datacenter") + ")")
+                .toList());
     }
 
     private static Finding conflict(JsonReader agent, List<JsonReader> alive) {

@@ -698,6 +698,22 @@ class DiagnosisTest {
     }
 
     @Test
+    void agentsOfAnotherDatacenter() {
+        list("c1", "client", "0.1.0", "alive");
+        listed.forEach(agent -> agent.put("datacenter", ""));
+        listed.get(3).put("datacenter", "dc1");
+        assertEquals(List.of(), problems());
+        listed.get(0).put("datacenter", "prod");
+        assertContains("voters is dc1, and its traffic also reaches n1 (--datacenter prod) ->", onlyProblem("fleet"));
+        listed.get(1).put("datacenter", "prod");
+        assertContains("voters is prod, and its traffic also reaches c1 (--datacenter dc1) ->", onlyProblem("fleet"));
+        listed.forEach(agent -> agent.put("role", "client"));
+        assertContains("of n1 and n2 is prod, and its traffic also reaches c1 (", onlyProblem("fleet"));
+        listed.forEach(agent -> agent.put("site", "dc1"));
+        assertContains("shuts out n1 (--datacenter prod) and n2 (--datacenter prod) ->", onlyProblem("fleet"));
+    }
+
+    @Test
     void clientAgentsWithDifferentVersions() {
         list("c1", "client", "0.1.0", "alive");
         list("without-record", "voter", "", "alive");

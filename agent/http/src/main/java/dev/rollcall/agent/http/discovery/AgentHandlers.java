@@ -76,6 +76,8 @@ record AgentHandlers(
                 .put("role", agent.role())
                 .put("upstream", agent.upstream().get())
                 .put("checkProblem", checkProblem == null ? null : checkProblem.text())
+                .put("datacenter", services.site().datacenter())
+                .put("siteProblem", services.site().refusal())
                 .put("catalog", ofCatalog)
                 .put("table", ofTable);
         if (agent.holdsStore().getAsBoolean()) {

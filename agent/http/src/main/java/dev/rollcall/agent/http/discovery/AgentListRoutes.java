@@ -168,7 +168,7 @@ public final class AgentListRoutes {
         JsonArray urls = row.getJsonArray("peerUrls");
         String address = urls.isEmpty() ? "" : urls.getString(0).replaceAll("^.*://\\[?|\\]?:\\d+/?$", "");
         AgentRecord agent = new AgentRecord(
-                name, address, "", "", "", null, List.of(), 0, List.of(), false, null, NodeState.NONE, List.of());
+                name, address, "", "", "", null, List.of(), 0, List.of(), false, null, NodeState.NONE, List.of(), null);
         return new Entry(agent, row.getValue("term") != null, "", false);
     }
 
@@ -197,13 +197,15 @@ public final class AgentListRoutes {
         if (all.incomplete()) {
             head.put("incomplete", true);
         }
+        String site = table.directory().name();
         Map<String, String> names = new HashMap<>();
         Function<Entry, JsonObject> json = entry -> {
             List<String> labels = entry.agent().services();
             List<String> registered = labels.stream()
                     .map(label -> names.computeIfAbsent(label, this::registeredName))
                     .toList();
-            return registered.equals(labels) ? entry.toJson() : entry.toJson().put("registeredNames", registered);
+            JsonObject shown = site.isEmpty() ? entry.toJson() : entry.toJson().put("site", site);
+            return registered.equals(labels) ? shown : shown.put("registeredNames", registered);
         };
         DiscoveryRoutes.jsonHead(context);
         if (!responses.send(context, new ListBody<>(head, "agents", all.entries(), json).parts("", ""))) {

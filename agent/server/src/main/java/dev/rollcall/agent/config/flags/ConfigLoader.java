@@ -184,7 +184,7 @@ public final class ConfigLoader {
                 settings.duration(Flag.DRAIN_DELAY, Duration.ofSeconds(3)),
                 settings.has(Flag.PID_FILE) ? settings.value(Flag.PID_FILE, Path.of(""), Path::of) : null,
                 settings.bool(Flag.CATALOG, true),
-                settings.value(Flag.DATACENTER, "dc1", ConfigLoader::datacenter),
+                settings.value(Flag.DATACENTER, "", ConfigLoader::datacenter),
                 zone,
                 settings.bool(Flag.PROTECTION, true),
                 settings.bool(Flag.ENABLE_SCRIPT_CHECKS, false),

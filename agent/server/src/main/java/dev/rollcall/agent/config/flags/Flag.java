@@ -71,7 +71,7 @@ public enum Flag {
     DATACENTER(
             "NAME",
             "dc1",
-            "Name of the datacenter in responses of the Consul API; the same on all agents of a cluster.",
+            "Site of this agent. If it is given, the agent registers nothing in a cluster that was named otherwise.",
             Trait.OURS),
     ZONE("ZONE", "--service-zone", "Zone of this agent, and the default zone of its services.", Trait.OURS),
     NODE_META("K:V", "", "Metadata entry of this host, in Consul's API and DNS.", Trait.OURS, Trait.REPEATED),

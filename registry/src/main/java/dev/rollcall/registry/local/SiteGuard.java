@@ -1,0 +1,99 @@
+package dev.rollcall.registry.local;
+
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.TimedStore;
+import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.registry.table.EndpointTable;
+import io.vertx.core.Future;
+import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Refuses registrations while the cluster has a name other than the datacenter that this agent was given. It reads the name
+ * itself, because the table may be stale or still loading. The public methods are thread-safe.
+ */
+@API(status = API.Status.INTERNAL)
+public final class SiteGuard {
+    private static final Logger LOG = LoggerFactory.getLogger(SiteGuard.class);
+
+    private final EventLoopExecutor loop;
+    private final EndpointTable table;
+    private final Runnable onChange;
+    private volatile String datacenter = "";
+    private volatile @Nullable TimedStore store;
+    private volatile @Nullable String refusal;
+    private Future<String> name = Future.failedFuture("not read yet");
+
+    SiteGuard(EventLoopExecutor loop, EndpointTable table, Runnable onChange) {
+        this.loop = loop;
+        this.table = table;
+        this.onChange = onChange;
+    }
+
+    /** Has to precede the start of the registry. Without it, nothing is read or refused. */
+    public void expect(String given, KeyValue reader) {
+        datacenter = given;
+        store = new TimedStore(loop, reader);
+        table.sites().onChange(() -> loop.run(() -> name.onComplete(read -> review())));
+    }
+
+    /** Returns the datacenter that this agent was given; empty for none. */
+    public String datacenter() {
+        return datacenter;
+    }
+
+    /** Returns why this agent registers nothing; null if no reason is known. */
+    public @Nullable String refusal() {
+        return refusal;
+    }
+
+    /** Fails with {@link RegistrationRefusedException}, or if the store does not tell the name. */
+    public Future<?> admit(String subject) {
+        return loop.call(() -> decided().compose(known -> unlessRefused(subject)));
+    }
+
+    Future<Void> unlessRefused(String subject) {
+        String reason = refusal;
+        return reason == null
+                ? Future.succeededFuture()
+                : Future.failedFuture(new RegistrationRefusedException(subject, reason, true));
+    }
+
+    /** Completes when {@link #refusal} is current. If the name cannot be read for lack of a permission, the table decides. */
+    Future<String> decided() {
+        TimedStore reader = store;
+        if (reader != null && name.failed()) {
+            name = reader.find(SiteDirectory.NAME_KEY)
+                    .map(found -> found.map(KeyValue.Pair::value).orElse(""))
+                    .recover(cause -> cause instanceof KeyValueException error && error.isDenied()
+                            ? Future.succeededFuture(table.directory().name())
+                            : Future.failedFuture(cause))
+                    .map(this::apply);
+        }
+        return reader == null ? Future.succeededFuture("") : name;
+    }
+
+    private void review() {
+        if (name.isComplete() && !table.directory().name().equals(name.result())) {
+            name = Future.failedFuture("outdated");
+            // After a failure, the registrations repeat the read.
+            decided().onComplete(read -> onChange.run());
+        }
+    }
+
+    private String apply(String site) {
+        String reason = "this agent has --datacenter " + datacenter + ", but its cluster is the site " + site
+                + ", so it registers nothing: correct --join or --datacenter";
+        boolean refuses = DnsLabel.isLegal(site) && !site.equals(datacenter);
+        if (refuses && !reason.equals(refusal)) {
+            LOG.error("{}", reason);
+        }
+        refusal = refuses ? reason : null;
+        return site;
+    }
+}
