@@ -122,16 +122,18 @@ final class NodeSearch implements DnsCatalog {
         // The filter leaves out the services.
         String uri = "/v1/catalog/node/"
                 + URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20") + "?filter=ID+is+empty";
-        return voter.get(uri, TIMEOUT_MS).map(body -> {
-            if (!(body.toJsonValue() instanceof JsonObject json)) {
-                return List.of();
-            }
-            JsonReader node = new JsonReader(json).child("Node");
-            Map<String, String> meta = new TreeMap<>(node.textMap("Meta"));
-            // Consul's API adds these to each agent.
-            meta.keySet().removeAll(Set.of("consul-network-segment", "consul-version"));
-            return instance(node.text("Address"), meta);
-        });
+        return voter.get(uri, TIMEOUT_MS)
+                .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .map(body -> {
+                    if (!(body.toJsonValue() instanceof JsonObject json)) {
+                        return List.of();
+                    }
+                    JsonReader node = new JsonReader(json).child("Node");
+                    Map<String, String> meta = new TreeMap<>(node.textMap("Meta"));
+                    // Consul's API adds these to each agent.
+                    meta.keySet().removeAll(Set.of("consul-network-segment", "consul-version"));
+                    return instance(node.text("Address"), meta);
+                });
     }
 
     private static List<Instance> instance(Instance onNode) {

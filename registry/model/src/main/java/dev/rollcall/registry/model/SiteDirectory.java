@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param configured the datacenter of this agent, which applies until the cluster has a name
  * @param name given by command; empty for none
  * @param importers the elected agent of each link that has one
- * @param inUse whether the cluster has ever had a name or a link. Until then, the names of unknown sites mean this one
+ * @param marked whether it has the {@link #IN_USE_KEY}, which outlasts the last link
  */
 @API(status = API.Status.INTERNAL)
 public record SiteDirectory(
@@ -31,7 +31,7 @@ public record SiteDirectory(
         ServiceRules defaults,
         Map<String, LinkState> links,
         Map<String, String> importers,
-        boolean inUse) {
+        boolean marked) {
     public static final String DEFAULT_NAME = "dc1";
     /** The reserved name for this site and all others together. */
     public static final String ALL = "all";
@@ -80,7 +80,7 @@ public record SiteDirectory(
                 rules,
                 key.startsWith(LINKS) ? with(links, key, value, LinkState::decode) : links,
                 key.startsWith(IMPORTERS) ? with(importers, key, value, JsonReader::shortened) : importers,
-                inUse || key.equals(IN_USE_KEY) || key.equals(NAME_KEY) || key.startsWith(LINKS));
+                key.equals(IN_USE_KEY) ? value != null : marked);
     }
 
     private static <T> Map<String, T> with(
@@ -94,6 +94,11 @@ public record SiteDirectory(
         return Collections.unmodifiableMap(changed);
     }
 
+    /** Whether the cluster has ever had a name or a link. Until then, the names of unknown sites mean this one. */
+    public boolean inUse() {
+        return marked || !name.isEmpty() || !links.isEmpty();
+    }
+
     /** Returns the name of this site. */
     public String own() {
         return name.isEmpty() ? configured : name;
@@ -101,7 +106,7 @@ public record SiteDirectory(
 
     /** Returns the site that local instances show; empty where nothing has given it a name. */
     public String shown() {
-        return inUse || !configured.equals(DEFAULT_NAME) ? own() : "";
+        return inUse() || !configured.equals(DEFAULT_NAME) ? own() : "";
     }
 
     /** Clients that ask for the default name keep working when the cluster gets another. */

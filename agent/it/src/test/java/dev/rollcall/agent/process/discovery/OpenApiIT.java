@@ -65,6 +65,13 @@ class OpenApiIT {
             GET /v1/services/web/instances/ext/checks
             PUT /v1/services/web/split {'split':{'blue':10,'green':0},'force':true}
             GET /v1/services/web/split
+            PUT /v1/services/web/failover {'to':['west'],'below':2,'returnAfterSeconds':5,'tags':['blue'],'force':true}
+            GET /v1/services/web/failover
+            PUT /v1/failover {'to':['west'],'force':true}
+            GET /v1/failover
+            GET /v1/sites
+            DELETE /v1/failover
+            GET /v1/services/web?site=all
             GET /v1/services/web?tag=blue&zone=a&meta=k&port=grpc
             GET /v1/services
             GET /v1/services/web
@@ -78,6 +85,7 @@ class OpenApiIT {
             POST /dns-query DNS_MESSAGE
             DELETE /v1/services/web/instances/ext/override?reason=done
             DELETE /v1/services/web/split
+            DELETE /v1/services/web/failover
             DELETE /v1/services/web/instances/Own_1
             DELETE /v1/external/web/ext
             POST /v1/agent/drain?wait=true {'service':'web'}

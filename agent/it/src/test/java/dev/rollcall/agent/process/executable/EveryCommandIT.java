@@ -68,6 +68,7 @@ class EveryCommandIT {
                 this::diagnostics,
                 this::snapshots,
                 this::otherStores,
+                this::sites,
                 this::members);
 
         prints("", "man", "DIR/man");
@@ -196,6 +197,15 @@ class EveryCommandIT {
         new Callers(null).awaitStatus(200, Who.LOCAL, SharedVoter.port(), "PUT /v1/kv/occupied 1");
         ends(1, "is an agent of Rollcall", "import consul", "--from=" + other);
         ends(1, "empty", "export etcd", "--directory=DIR --to=" + other);
+    }
+
+    private void sites() {
+        prints("site-west", "auth grant-site", "west --directory=DIR");
+        prints("east", "site name", "east");
+        prints("is up", "site add", "west --join=127.0.0.1:" + SharedVoter.port());
+        lists("west", "site list", "");
+        lists("west", "failover", "web --to=west --return-after=1m --tags=a");
+        prints("removed", "site remove", "west");
     }
 
     private void members() {
