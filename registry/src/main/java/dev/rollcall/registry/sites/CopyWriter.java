@@ -50,9 +50,11 @@ final class CopyWriter {
 
     private static final int BATCH_CHARACTERS = 128 << 10;
     private static final int COPY_BYTES = 130;
+    private static final long PAUSE_MS = 5_000;
     private static final long HOUR_MS = 3_600_000;
-    private static final String TOO_FAST =
-            "the site changes faster than this store may grow: find the instances that flap there, or copy fewer services";
+    private final KeyValueException tooFast = new KeyValueException(
+            GrpcStatus.RESOURCE_EXHAUSTED,
+            "the site changes faster than this store may grow: find the instances that flap there, or copy fewer services");
 
     private final SiteImporters shared;
     private final EventLoopExecutor loop;
@@ -67,6 +69,9 @@ final class CopyWriter {
     private final Set<String> unvisited = new HashSet<>();
 
     private final Map<String, Integer> unreachable = new HashMap<>();
+    /** The services that have lately written, while half of the allowance is used. The rest is left to quiet ones. */
+    private final Set<String> paused = new HashSet<>();
+
     private @Nullable Copies stored;
     private @Nullable EndpointTable source;
     private Predicate<Instance> isReachable = instance -> true;
@@ -261,8 +266,13 @@ final class CopyWriter {
         }
         gone.forEach(id -> writes.add(new Delete(keys + id)));
         gone.forEach(id -> dead.add(new Delete(keys + id)));
-        return send(writes).recover(cause -> {
-            boolean full = cause instanceof KeyValueException refused && refused.isFull();
+        boolean sparing = !writes.isEmpty() && isAheadBy(HOUR_MS / 4);
+        boolean waits = sparing && !paused.add(service);
+        if (sparing && !waits) {
+            loop.after(PAUSE_MS, () -> paused.remove(service));
+        }
+        return (waits ? Future.<Void>failedFuture(tooFast) : send(writes)).recover(cause -> {
+            boolean full = !waits && cause instanceof KeyValueException refused && refused.isFull();
             return send(full ? dead : List.of()).compose(deleted -> Future.failedFuture(cause));
         });
     }
@@ -281,6 +291,10 @@ final class CopyWriter {
                 .getLong();
     }
 
+    private boolean isAheadBy(long ms) {
+        return coveredAtMs > (double) (loop.monotonicMs() + ms);
+    }
+
     private Future<Void> send(List<Op> writes) {
         return Future.future(done -> sendFrom(0, writes, done));
     }
@@ -295,16 +309,16 @@ final class CopyWriter {
                     : 0;
         }
         // A site may use the writes of half an hour in advance.
-        double coveredMs = Math.max(coveredAtMs, (double) loop.monotonicMs());
+
         double costMs = (double) size * HOUR_MS / (double) shared.bytesPerHour();
         if (batch.isEmpty()) {
             done.complete();
-        } else if (size > 0 && coveredMs > (double) (loop.monotonicMs() + HOUR_MS / 2)) {
-            done.fail(new KeyValueException(GrpcStatus.RESOURCE_EXHAUSTED, TOO_FAST));
+        } else if (size > 0 && isAheadBy(HOUR_MS / 2)) {
+            done.fail(tooFast);
         } else {
             shared.store.txn(fence, batch).onFailure(done::fail).onSuccess(result -> {
                 if (result.succeeded()) {
-                    coveredAtMs = Math.max(coveredAtMs, coveredMs) + costMs;
+                    coveredAtMs = Math.max(coveredAtMs, (double) loop.monotonicMs()) + costMs;
                     sendFrom(first + batch.size(), writes, done);
                 } else {
                     done.fail(new ReconcileQueue.Outdated());

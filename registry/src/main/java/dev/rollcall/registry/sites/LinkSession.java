@@ -1,5 +1,6 @@
 package dev.rollcall.registry.sites;
 
+import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.MovedPrefix;
@@ -106,7 +107,8 @@ final class LinkSession {
     private String problem() {
         EndpointTable table = source;
         Throwable failure = table == null ? connection.cause() : table.storeError();
-        if (failure instanceof KeyValueException refused && refused.isDenied()) {
+        if (failure instanceof KeyValueException refused
+                && (refused.isDenied() || refused.code() == GrpcStatus.UNAUTHENTICATED)) {
             return "the site refuses the link (" + refused.getMessage() + "): give it a token or a user that may read "
                     + InstanceRecord.INSTANCES;
         }

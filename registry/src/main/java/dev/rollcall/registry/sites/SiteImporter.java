@@ -102,11 +102,10 @@ final class SiteImporter {
         } else if (link == null) {
             withdraw();
             nextTrialMs = loop.monotonicMs();
+        } else if (session != null && session.cannotReport() && election != null && election.isElected()) {
+            election.restart();
         } else if (session != null) {
             session.tick();
-            if (session.cannotReport() && election != null && election.isElected()) {
-                election.restart();
-            }
         } else if (loop.monotonicMs() >= nextTrialMs) {
             nextTrialMs = loop.monotonicMs() + TRIAL_MS + shared.store.untimed().spreadMs();
             standBy(link);

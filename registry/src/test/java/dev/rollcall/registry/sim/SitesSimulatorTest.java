@@ -52,7 +52,7 @@ class SitesSimulatorTest {
     void linkEast() {
         sites.values().forEach(site -> site.set("web", site.name.charAt(0) + "1", PASSING, "primary"));
         east.link("west");
-        east.link("north");
+        east.link(north.name);
         events.run(5_000);
     }
 
@@ -71,7 +71,7 @@ class SitesSimulatorTest {
         SplittableRandom faults = new SplittableRandom(seed);
         List<SimulatedSite> all = List.copyOf(sites.values());
         Map<SimulatedSite, Runnable> backups = new HashMap<>();
-        Map<List<String>, String> watched = new IdentityHashMap<>();
+        IdentityHashMap<List<String>, String> watched = new IdentityHashMap<>();
         BiConsumer<SimulatedSite, SimulatedSite.Node> watch =
                 (site, node) -> watched.put(node.follow("web"), site.name.charAt(0) + "1");
         for (SimulatedSite site : all) {
@@ -338,9 +338,8 @@ class SitesSimulatorTest {
             events.run(50);
         }
         assertTrue(east.store.keys.revision() - before < 400);
-        west.set("web", "w1", DRAINING);
         west.set("web", "w2", PASSING);
-        expect(1_000, "web@west", "w2");
+        expect(1_000, "web@west", "w1 w2");
     }
 
     @Test

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.apiguardian.api.API;
 
 /**
@@ -116,14 +117,17 @@ public record ServiceView(
         return new ServiceView(name, index, instances, endpoints, suspects, rules, lists);
     }
 
-    /** Adds the instances of other sites, under another id if theirs is taken. The first split among the lists applies to all. */
+    /**
+     * Adds the instances of other sites, under another id if theirs is taken. The local split applies to all. Without one, the split
+     * of each site divides its own part.
+     */
     ServiceView plus(List<ServiceView> others, long newIndex) {
         Map<String, Instance> byId = new TreeMap<>();
         instances.forEach(instance -> byId.put(instance.id(), instance));
-        Split split = rules.split();
+        boolean replaced = rules.split().isEmpty() && endpoints.isEmpty() && others.size() == 1;
+        Split split = (replaced ? others.get(0).rules : rules).split();
         for (ServiceView other : others) {
-            split = split.isEmpty() ? other.rules.split() : split;
-            for (Instance copy : other.instances) {
+            for (Instance copy : split.isEmpty() ? other.withSharesAsWeights() : other.instances) {
                 Instance added = copy;
                 while (byId.putIfAbsent(added.id(), added) != null) {
                     added = SiteCopy.renamed(added);
@@ -131,6 +135,25 @@ public record ServiceView(
             }
         }
         return of(name, newIndex, List.copyOf(byId.values()), rules.withSplit(split, rules.user()));
+    }
+
+    /** The sum of the weights stays, so that the split does not change the share of the whole list beside others. */
+    private List<Instance> withSharesAsWeights() {
+        double own = instances.stream()
+                .filter(Instance::isEndpoint)
+                .mapToDouble(Instance::effectiveWeight)
+                .sum();
+        double scale = Math.min(
+                1,
+                own / endpoints.stream().mapToDouble(Instance::effectiveWeight).sum());
+        Stream<Instance> scaled = endpoints.stream()
+                .map(one -> one.toBuilder()
+                        .weight((int) Math.max(1, Math.round(one.weight() * scale)))
+                        .build());
+        return rules.split().isEmpty()
+                ? instances
+                : Stream.concat(scaled, instances.stream().filter(one -> !one.isEndpoint()))
+                        .toList();
     }
 
     /** Returns the name as the first instance that has one has registered it; otherwise the label, {@link #name}. */

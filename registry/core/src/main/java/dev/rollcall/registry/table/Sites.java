@@ -83,6 +83,11 @@ public final class Sites {
         loop.run(() -> listeners.add(listener));
     }
 
+    /** See {@link TableSnapshot#withFailover}. */
+    public List<ServiceView> ruled() {
+        return model.snapshot().withFailover();
+    }
+
     /** Returns the limit of the copies of one site. */
     public long bytesPerSite() {
         return maxBytes / Math.max(1, model.directory().links().size());

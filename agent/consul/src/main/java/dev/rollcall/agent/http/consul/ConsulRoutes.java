@@ -14,6 +14,7 @@ import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.common.JsonBody;
+import dev.rollcall.agent.http.consul.common.ProcessRoutes;
 import dev.rollcall.agent.http.consul.query.TableQueries;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.registration.ExternalRegistrar;

@@ -41,7 +41,7 @@ public record SiteRoutes(EndpointTable table, Catalog catalog, KeyValue store, G
         }
         SiteDirectory sites = table.directory();
         ReadScope scope = ReadScope.of(ApiRequest.of(context));
-        Future<List<ServiceView>> ruled = scope.filter(table.snapshot().withFailover(), ServiceView::name);
+        Future<List<ServiceView>> ruled = scope.filter(table.sites().ruled(), ServiceView::name);
         ruled.compose(some -> scope.coversAll())
                 .compose(readsAll -> reports().map(reports -> {
                     List<JsonObject> links = sites.links().keySet().stream()

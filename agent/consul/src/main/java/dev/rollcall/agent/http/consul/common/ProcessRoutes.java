@@ -1,6 +1,5 @@
-package dev.rollcall.agent.http.consul;
+package dev.rollcall.agent.http.consul.common;
 
-import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
@@ -12,14 +11,14 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /** Routes {@code /v1/agent/metrics} and {@code /v1/agent/host}: the process of this agent and its machine. */
-final class ProcessRoutes {
+public final class ProcessRoutes {
     private static final DateTimeFormatter GO_TIME =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss Z 'UTC'").withZone(ZoneOffset.UTC);
 
     private ProcessRoutes() {}
 
     /** Only the gauges of memory have a counterpart in Consul. Scrape jobs get all metrics, by their own names. */
-    static void metrics(RoutingContext context, String hostName) {
+    public static void metrics(RoutingContext context, String hostName) {
         if (context.request().getParam("format", "").equals("prometheus")) {
             context.reroute("/metrics");
             return;
@@ -38,7 +37,7 @@ final class ProcessRoutes {
         return JsonObject.of("Name", name, "Value", value, "Labels", new JsonObject());
     }
 
-    static void host(RoutingContext context, String hostName) {
+    public static void host(RoutingContext context, String hostName) {
         JsonObject host = new JsonObject()
                 .put("hostname", hostName)
                 .put("os", System.getProperty("os.name").toLowerCase(Locale.ROOT))
