@@ -19,6 +19,7 @@ import java.util.Map;
  * @param status {@code passing} or {@code warning}
  * @param zone empty if not set
  * @param weight relative share of the traffic, at least 1; includes the split of the service
+ * @param site where the instance runs; empty in a cluster without a name or a link
  */
 public record Endpoint(
         String service,
@@ -30,7 +31,8 @@ public record Endpoint(
         String zone,
         List<String> tags,
         Map<String, String> meta,
-        int weight) {
+        int weight,
+        String site) {
     private static final int DEFAULT_WEIGHT = 100;
 
     /** Copies the collections and validates the fields that a connection needs. */
@@ -62,7 +64,8 @@ public record Endpoint(
                 json.texts("tags"),
                 meta,
                 // Agents of 0.2.0 can send the weight 0.
-                Math.max(1, (int) json.number("weight", DEFAULT_WEIGHT)));
+                Math.max(1, (int) json.number("weight", DEFAULT_WEIGHT)),
+                json.text("site", ""));
     }
 
     /** Records have no name if it equals the label, and those from agents of 0.2.0 never have one. */

@@ -1,5 +1,6 @@
 package dev.rollcall.client;
 
+import dev.rollcall.net.Authority;
 import dev.rollcall.net.registration.AgentRegistration;
 import dev.rollcall.net.text.HostNames;
 import dev.rollcall.net.text.Labels;
@@ -64,6 +65,12 @@ public final class Instance {
     /** Sets the host name or IP address that clients connect to; by default that of the agent's host. */
     public Instance withAddress(String host) {
         return with(copy -> copy.entry.put("address", HostNames.require("address", host)));
+    }
+
+    /** Sets the {@code HOST} or {@code HOST:PORT} that clients at other sites connect to. */
+    public Instance withWanAddress(String address) {
+        Authority.parseWan(address);
+        return with(copy -> copy.entry.put("wan-address", address));
     }
 
     /** Adds a port that clients select by its name, such as {@code grpc}. The port of {@link #of} stays the default. */

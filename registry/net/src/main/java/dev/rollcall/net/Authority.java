@@ -1,5 +1,7 @@
 package dev.rollcall.net;
 
+import dev.rollcall.net.text.HostNames;
+
 /**
  * A host and an optional port, as in a URL or a Host header. Source: RFC 3986, section 3.2.
  *
@@ -26,6 +28,18 @@ public record Authority(String host, int port) {
             return new Authority(parseHost(text), NO_PORT);
         }
         return new Authority(parseHost(text.substring(0, colon)), parsePort(text.substring(colon + 1)));
+    }
+
+    /** Like {@link #parse}, for the address of an instance at other sites. Checks the host, and takes a bare IPv6 address. */
+    public static Authority parseWan(String text) {
+        try {
+            boolean bare = !text.startsWith("[") && text.indexOf(':') != text.lastIndexOf(':');
+            Authority address = parse(bare ? "[" + text + "]" : text);
+            HostNames.require("the host", address.host);
+            return address.port == 0 ? address.requirePort() : address;
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("the WAN address is not HOST or HOST:PORT: " + e.getMessage(), e);
+        }
     }
 
     private static String parseHost(String text) {

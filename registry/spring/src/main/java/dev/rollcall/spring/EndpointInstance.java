@@ -40,12 +40,15 @@ final class EndpointInstance extends DefaultServiceInstance {
         return address.contains(":") ? "[" + address + "]" : address;
     }
 
-    /** Adds the keys that Spring's suppliers for weights and zones read. */
+    /** Adds the site, and the keys that Spring's suppliers for weights and zones read. */
     private static Map<String, String> metadata(Endpoint endpoint) {
         Map<String, String> metadata = new LinkedHashMap<>(endpoint.meta());
         metadata.put("weight", Integer.toString(endpoint.weight()));
         if (!endpoint.zone().isEmpty()) {
             metadata.put("zone", endpoint.zone());
+        }
+        if (!endpoint.site().isEmpty()) {
+            metadata.putIfAbsent("site", endpoint.site());
         }
         return metadata;
     }

@@ -42,6 +42,9 @@ record LocalInstance(RollcallProperties.Service service, ApplicationContext cont
         for (Map.Entry<String, Integer> named : namedPorts().entrySet()) {
             instance = instance.withPort(named.getKey(), named.getValue());
         }
+        if (!service.wanAddress().isBlank()) {
+            instance = instance.withWanAddress(service.wanAddress().strip());
+        }
         String address = service.address() != null ? service.address() : serverAddress(binder);
         return address == null ? instance : instance.withAddress(address.strip());
     }

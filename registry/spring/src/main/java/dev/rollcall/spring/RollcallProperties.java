@@ -61,6 +61,7 @@ public record RollcallProperties(
      * @param enabled Whether the application registers itself.
      * @param name Name of the service. Defaults to spring.application.name.
      * @param address Address that clients connect to. Defaults to server.address, or to that of the agent's host.
+     * @param wanAddress Host or host:port that clients at other sites connect to.
      * @param port Port that clients connect to. Defaults to that of the embedded web server.
      * @param ports Further ports by name.
      * @param weight Relative share of the traffic.
@@ -73,6 +74,7 @@ public record RollcallProperties(
             @DefaultValue("true") boolean enabled,
             @Nullable String name,
             @Nullable String address,
+            @DefaultValue("") String wanAddress,
             @Nullable Integer port,
             @DefaultValue Map<String, Integer> ports,
             @DefaultValue("100") int weight,

@@ -109,6 +109,17 @@ final class Fixture {
         awaitListed(service, port);
     }
 
+    void link(String site, Fixture other) throws Exception {
+        AgentProcess.Result result = AgentProcess.command(
+                AgentProcess.currentJar(),
+                "site",
+                "add",
+                site,
+                "--join=127.0.0.1:" + other.agent.clientPort(),
+                "--endpoints=127.0.0.1:" + agent.clientPort());
+        assertEquals(0, result.exitCode(), result.output());
+    }
+
     void change(String method, String path, String json) throws Exception {
         HttpResponse<String> response =
                 send(method, agent.clientPort(), "/v1/services/" + path, json.replace('\'', '"'));

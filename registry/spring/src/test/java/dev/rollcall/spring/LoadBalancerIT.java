@@ -205,6 +205,43 @@ class LoadBalancerIT {
         Await.until("the route is gone", () -> Fixture.get(port, "/located/").statusCode() == 404);
     }
 
+    @Test
+    void aGatewayReachesAnotherSite(@TempDir Path directory) throws Exception {
+        Fixture west = new Fixture(directory);
+        try {
+            west.startAgent();
+            west.run(
+                    NO_SERVER,
+                    "spring.application.name=remote",
+                    "rollcall.registration.port=1",
+                    "rollcall.registration.wan-address=127.0.0.1:" + west.serve(200, "west"));
+            fixture.link("west", west);
+            fixture.awaitListed("remote@west", "'site':'west'");
+            var context = fixture.run(
+                    Clients.class,
+                    Set.of(Library.WEBFLUX_GATEWAY),
+                    "rollcall.registration.enabled=false",
+                    "spring.main.web-application-type=reactive",
+                    "spring.cloud.gateway.server.webflux.discovery.locator.enabled=true");
+            assertAllClients(Map.of("west", 20), context, "remote.service.west");
+            ServiceInstance copy = context.getBean(DiscoveryClient.class)
+                    .getInstances("remote?site=west")
+                    .get(0);
+            assertEquals(Map.of("site", "west", "weight", "100"), copy.getMetadata());
+
+            int port = Fixture.port(context);
+            assertEquals(404, Fixture.get(port, "/remote/").statusCode());
+            fixture.change("PUT", "remote/failover", "{'to':['west']}");
+            Await.until(
+                    "the route exists",
+                    () -> Fixture.get(port, "/remote/").body().equals("west"));
+            fixture.change("DELETE", "remote/failover", "");
+            Await.until("the route is gone", () -> Fixture.get(port, "/remote/").statusCode() == 404);
+        } finally {
+            west.stop();
+        }
+    }
+
     private static void assertAllClients(Map<String, Integer> expected, ApplicationContext context, String target)
             throws Exception {
         String url = "http://" + target + "/";

@@ -9,6 +9,7 @@ import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.net.text.TargetText;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.Target;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,8 +80,10 @@ final class AgentHttp implements AgentApi {
         HttpResult response = request("GET", path, "", field, READ_TIMEOUT);
         JsonReader list = response.json();
         if (response.ageSeconds() >= WARNING_AGE_SECONDS) {
+            boolean ofSites = path.contains("site=") || response.body().contains("\"site\":");
             warnings.accept(
-                    "this list is " + response.ageSeconds() + " s old: the agent has lost contact with the quorum");
+                    "this list is " + response.ageSeconds() + " s old: the agent has lost contact with the quorum"
+                            + (ofSites ? ", or a link is lost: see rollcall site list" : ""));
         }
         if (list.flag("incomplete")) {
             warnings.accept("this list is incomplete: the agent lacks the memory for all "
@@ -91,7 +95,7 @@ final class AgentHttp implements AgentApi {
     /** Looks up the instances of a target, in any status. The response has {@code target} unless that is a whole service. */
     JsonReader instances(String target, FilterOption filter, Consumer<String> warnings) {
         try {
-            return lookup(filter.addTo(TargetText.path(target) + "?all=true"), "instances", warnings);
+            return lookup(filter.addTo(this, TargetText.path(target) + "?all=true"), "instances", warnings);
         } catch (CommandException e) {
             if (!TargetText.maySelect(target) || !TargetText.needsLabel(e.line())) {
                 throw e;
@@ -104,18 +108,29 @@ final class AgentHttp implements AgentApi {
         }
     }
 
-    /** Returns the {@link #instances} of a subset or a named port; null if the text names a whole service, or none. */
+    /** Returns the {@link #instances} of a subset or a named port; null if the text names a whole service, or none. Refuses a site. */
     @Nullable
     JsonReader subset(String text) {
+        JsonReader found;
         try {
-            JsonReader found = TargetText.maySelect(text) ? instances(text, new FilterOption(), warning -> {}) : null;
-            return found != null && found.has("target") ? found : null;
+            found = TargetText.maySelect(text) ? instances(text, new FilterOption(), warning -> {}) : null;
         } catch (CommandException e) {
-            if (e.httpStatus() == 400) {
+            if (e.httpStatus() == 400 || (e.httpStatus() == 404 && text.contains("site="))) {
                 throw e;
             }
             return null; // A change of a registered name must not depend on a lookup.
         }
+        if (found != null && !found.text("service").equals(Labels.of(text)) && Target.namesSite(text)) {
+            throw new CommandException("'" + text + "' names a site, but this command works only at the agent's own:"
+                    + " omit the site, and give an agent of that site in --endpoints");
+        }
+        return found != null && found.has("target") ? found : null;
+    }
+
+    /** Returns the instances of a lookup without those that a failover has added. */
+    static Stream<JsonReader> localInstances(JsonReader listing) {
+        List<String> others = listing.texts("failedOverTo");
+        return listing.children("instances").stream().filter(one -> !others.contains(one.text("site")));
     }
 
     JsonReader send(String method, String path, String body, @Nullable String field, Duration timeout) {

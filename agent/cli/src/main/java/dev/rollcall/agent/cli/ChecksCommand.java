@@ -73,7 +73,7 @@ final class ChecksCommand extends RemoteCommand implements Callable<Integer> {
             return List.of(new JsonReader(JsonObject.of("id", name.id())));
         }
         JsonReader listing = subset == null ? http.get(name.servicePath() + "?all=true", "instances") : subset;
-        List<JsonReader> all = listing.children("instances").stream()
+        List<JsonReader> all = AgentHttp.localInstances(listing)
                 .filter(one -> !name.hasId()
                         || Stream.of("id", "registeredId").map(one::text).anyMatch(name.id()::equalsIgnoreCase))
                 .toList();

@@ -57,9 +57,8 @@ final class HistoryCommand extends RemoteCommand implements Runnable {
         // A registered name has a history even if it has no instances.
         JsonReader subset = history.children("events").isEmpty() ? http.subset(service) : null;
         if (subset != null) {
-            List<String> ids = subset.children("instances").stream()
-                    .map(one -> one.text("id"))
-                    .toList();
+            List<String> ids =
+                    AgentHttp.localInstances(subset).map(one -> one.text("id")).toList();
             report("events have no tags, so these are of the current instances of '" + service + "'");
             history = read(http, subset.text("service"), event -> ids.contains(event.text("instance")));
         }

@@ -32,6 +32,7 @@ final class InstanceTable {
                 "REGISTERED ID",
                 "SHARE",
                 "PORTS",
+                "SITE",
                 "META");
         StringBuilder notes = new StringBuilder();
         for (JsonReader instance : instances) {
@@ -50,10 +51,11 @@ final class InstanceTable {
                     instance.text("registeredId"),
                     Table.percent(instance.source().getNumber("share")),
                     Table.pairs(instance.object("ports")),
+                    instance.text("site"),
                     LONG_META.matcher(Table.pairs(instance.object("meta"))).replaceFirst("$1.."));
             notes(instance).forEach(note -> notes.append("\n" + PlainText.escape(instance.text("id") + ": " + note)));
         }
-        table.omitEmpty("SERVICE", "EXTERNAL", "IMPORTED FROM", "REGISTERED ID", "SHARE", "PORTS", "META");
+        table.omitEmpty("SERVICE", "EXTERNAL", "IMPORTED FROM", "REGISTERED ID", "SHARE", "PORTS", "SITE", "META");
         return table.text() + notes;
     }
 
@@ -83,7 +85,7 @@ final class InstanceTable {
             notes.add(reason);
         } else if (!agent.isEmpty() && (status.equals("starting") || status.equals("critical"))) {
             notes.add("agent " + agent + " runs the checks: see rollcall checks " + RegisteredNames.service(instance)
-                    + " " + instance.text("id"));
+                    + " " + instance.text("id") + prefixed(" at the site ", instance.text("site")));
         }
         return notes;
     }

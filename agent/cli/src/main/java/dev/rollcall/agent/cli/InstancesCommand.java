@@ -2,6 +2,7 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.Target;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +32,7 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
     @Parameters(
             arity = "0..1",
             paramLabel = "SERVICE",
-            description = "a service, or a target such as primary.db or web:grpc (default: all services)")
+            description = "a service, or a target such as primary.db, web:grpc or web@west (default: all services)")
     private String service = "";
 
     @Mixin
@@ -62,7 +63,7 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
     private JsonReader read(Consumer<String> warnings) {
         AgentHttp http = agentHttp();
         JsonReader listing = service.isEmpty()
-                ? http.lookup(filter.addTo("/v1/instances"), "instances", warnings)
+                ? http.lookup(filter.addTo(http, "/v1/instances"), "instances", warnings)
                 : http.instances(service, filter, warnings);
         SplitCommand.warnIfIgnored(RegisteredNames.service(listing), listing, warnings);
         addChecks(listing.children("instances"), http);
@@ -74,6 +75,12 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
             return listing.source().encode();
         }
         List<JsonReader> instances = listing.children("instances");
+        if (!instances.isEmpty()
+                && filter.site.isBlank()
+                && !listing.has("failedOverTo")
+                && !Target.namesSite(service)) {
+            instances.forEach(local -> local.source().remove("site"));
+        }
         return instances.isEmpty() ? none() : InstanceTable.of(instances, service.isEmpty());
     }
 
@@ -128,9 +135,11 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
 
     /** Whether the queried agent wrote the instance's record, rather than another agent that uses the same ID. */
     private static boolean sameRecord(JsonReader instance, JsonReader local) {
+        JsonReader writer = instance.child("agent");
+        JsonReader queried = local.child("agent");
+        // The names of agents are unique only within a site.
         return InstanceName.of(instance).equals(InstanceName.of(local))
-                && instance.child("agent")
-                        .text("id")
-                        .equals(local.child("agent").text("id"));
+                && writer.text("id").equals(queried.text("id"))
+                && (!instance.has("site") || writer.longNumber("epoch") == queried.longNumber("epoch"));
     }
 }

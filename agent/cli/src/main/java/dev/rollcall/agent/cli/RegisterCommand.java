@@ -32,6 +32,9 @@ final class RegisterCommand extends RemoteCommand implements Runnable {
     @Option(names = "--address", required = true, paramLabel = "HOST", description = "host name or IP address")
     private String address = "";
 
+    @Option(names = "--wan-address", paramLabel = "HOST[:PORT]", description = "address for other sites")
+    private @Nullable String wanAddress;
+
     @Option(
             names = "--port",
             required = true,
@@ -89,6 +92,7 @@ final class RegisterCommand extends RemoteCommand implements Runnable {
                 .put("service", name.service())
                 .put("id", name.hasId() ? name.id() : null)
                 .put("address", address)
+                .put("wanAddress", wanAddress)
                 .put("port", NamedPorts.defaultOfFlag(ports))
                 .put("ports", named.isEmpty() ? null : named)
                 .put("zone", zone)

@@ -38,6 +38,9 @@ final class ServiceOptions {
     @Option(names = "--service-address", paramLabel = "HOST", description = "address (default: that of the agent)")
     private @Nullable String address;
 
+    @Option(names = "--service-wan-address", paramLabel = "HOST[:PORT]", description = "address for other sites")
+    private String wanAddress = "";
+
     @Option(names = "--service-tag", paramLabel = "TAG", description = "tag; can be repeated")
     private List<String> tags = new ArrayList<>();
 
@@ -107,6 +110,7 @@ final class ServiceOptions {
     ServiceOptions validate() {
         ServiceDefinition.Builder service = ServiceDefinition.registeredAs(name).registeredId(id());
         tags.forEach(service::tag);
+        service.wanAddress(wanAddress);
         NamedPorts.ofFlag(ports).forEach(service::port);
         service.address(address).port(port()).weight(weight).build();
         require(ttl.toSeconds() >= ServiceDefinition.MIN_TTL_SECONDS, "--ttl must be at least 2s");
@@ -126,6 +130,7 @@ final class ServiceOptions {
         Map<String, Object> entry = new HashMap<>(Map.of("name", name, "port", port(), "zone", zone, "weight", weight));
         entry.put("address", address == null ? "" : address);
         entry.put("tags", tags.stream().distinct().toList());
+        entry.put("wan-address", wanAddress);
         entry.put("meta", meta);
         entry.put("ports", NamedPorts.ofFlag(ports));
         return entry;

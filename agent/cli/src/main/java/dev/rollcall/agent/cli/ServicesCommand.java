@@ -22,22 +22,24 @@ final class ServicesCommand extends RemoteCommand implements Runnable {
 
     @Override
     public void run() {
-        JsonReader list = agentHttp().lookup(filter.addTo("/v1/services"), "services", this::report);
+        AgentHttp http = agentHttp();
+        JsonReader list = http.lookup(filter.addTo(http, "/v1/services"), "services", this::report);
         if (json()) {
             out().println(list.source().encode());
             return;
         }
         List<JsonReader> services = list.children("services");
-        Table table = new Table("SERVICE", "ENDPOINTS", "INSTANCES", "SUSPECTS", "SPLIT");
+        Table table = new Table("SERVICE", "ENDPOINTS", "INSTANCES", "SUSPECTS", "SPLIT", "FAILED OVER TO");
         for (JsonReader service : services) {
             table.row(
                     RegisteredNames.ofSummary(service),
                     service.source().getValue("endpoints"),
                     service.source().getValue("instances"),
                     service.source().getValue("suspects"),
-                    Table.pairs(service.object("split")));
+                    Table.pairs(service.object("split")),
+                    String.join(",", service.texts("failedOverTo")));
         }
-        table.omitEmpty("SPLIT").print(out());
+        table.omitEmpty("SPLIT", "FAILED OVER TO").print(out());
         services.stream().filter(service -> service.has("suspects")).forEach(this::explain);
         out().flush();
         services.forEach(this::warnIfCritical);
@@ -48,7 +50,7 @@ final class ServicesCommand extends RemoteCommand implements Runnable {
     private void warnIfCritical(JsonReader service) {
         int critical = service.child("statuses").number("critical");
         if (critical > 0) {
-            String name = RegisteredNames.ofSummary(service);
+            String name = RegisteredNames.ofSummary(service) + (filter.site.isBlank() ? "" : "@" + filter.site);
             report(name + " has " + critical + " critical " + (critical == 1 ? "instance" : "instances")
                     + ": see rollcall instances " + name);
         }
@@ -59,7 +61,8 @@ final class ServicesCommand extends RemoteCommand implements Runnable {
         out().println(PlainText.escape(
                 name + " is PROTECTED: " + service.source().getValue("suspects")
                         + " endpoints lost their registration together and are kept for up to 10 minutes;"
-                        + " if they are gone: rollcall services confirm " + name));
+                        + " if they are gone: rollcall services confirm " + name
+                        + (filter.site.isBlank() ? "" : " at that site")));
     }
 
     @Command(
@@ -82,6 +85,7 @@ final class ServicesCommand extends RemoteCommand implements Runnable {
         public void run() {
             boolean filtered = parent != null && parent.filter.isGiven();
             refuseIf(filtered, "confirm takes no --filter: it removes all suspects of the service");
+            refuseIf(parent != null && !parent.filter.site.isBlank(), "confirm takes no --site: run it at that site");
             InstanceName name = InstanceName.ofService(this, service);
             AgentHttp http = agentHttp();
             String path = name.requireWhole(http).servicePath() + "/confirm";

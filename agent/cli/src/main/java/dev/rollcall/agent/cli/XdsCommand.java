@@ -167,7 +167,7 @@ final class XdsCommand {
                 split = ",",
                 hideParamSyntax = true,
                 description =
-                        "only these services or targets such as primary.db and web:grpc, as static clusters; NAME=http2 or NAME=grpc for those that need HTTP/2 (default: all services)")
+                        "only these services or targets such as primary.db, web:grpc and web.service.west, as static clusters; NAME=http2 or NAME=grpc for those that need HTTP/2 (default: all services)")
         private List<String> services = new ArrayList<>();
 
         @Option(
@@ -239,6 +239,7 @@ final class XdsCommand {
             for (String service : services) {
                 // The route looks for the host in lower case.
                 String name = service.replaceFirst("=(http2|grpc)$", "").toLowerCase(Locale.ROOT);
+                refuseIf(name.contains("?"), "--service takes no parameters: write primary.db or web.service.west");
                 if (name.contains("=")) {
                     throw usage("--service " + service
                             + " has an unknown protocol: use =http2, =grpc, or none for HTTP/1.1");

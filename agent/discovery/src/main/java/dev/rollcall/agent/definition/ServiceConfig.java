@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Parses an entry of the services file, which is also the body of a registration. Errors name line and column. */
 public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
-    private static final List<String> SERVICE_KEYS =
-            List.of("name", "id", "address", "port", "ports", "zone", "weight", "tags", "meta", "ttl", "checks");
+    private static final List<String> SERVICE_KEYS = List.of(
+            "name", "id", "address", "wan-address", "port", "ports", "zone", "weight", "tags", "meta", "ttl", "checks");
 
     public static ServiceDefinition ofFile(YamlNode entry, Consumer<String> warnings) throws ConfigException {
         YamlNode.Mapping mapping = entry.asMapping("a service").known(SERVICE_KEYS);
@@ -89,6 +89,7 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
             }
             case "id" -> service.registeredId(entry.text());
             case "address" -> service.address(entry.text());
+            case "wan-address" -> service.wanAddress(entry.text());
             case "zone" -> service.zone(entry.text());
             case "weight" -> service.weight(entry.read(text -> (int) Values.number(text, 1, 65_535)));
             case "ttl" -> service.ttl(Duration.ofSeconds(entry.read(text -> (long) Values.seconds(text))));

@@ -121,8 +121,11 @@ final class Outbound {
         }
         followed.restored = true;
         ServiceView all = found.view();
+        // A cluster at another site may have the name of this one.
         ServiceView view = all.with(all.instances().stream()
-                .filter(one -> !one.details().imported() || !one.agent().id().equals(options.cluster()))
+                .filter(one -> !one.site().isEmpty()
+                        || !one.details().imported()
+                        || !one.agent().id().equals(options.cluster()))
                 .toList());
         followed.hosts.follow(view.instances().stream().map(Instance::address).toList());
 

@@ -145,8 +145,10 @@ class SelfRegistrationIT {
                 }
                 assertEquals(inConsul("old"), inConsul("new"));
                 if (jar.equals(release)) {
-                    ServiceRegistration brief = client.register(
-                            RegistrationOptions.of("brief.v1", 80).withDrainDelay(Duration.ZERO));
+                    ServiceRegistration brief = client.register(RegistrationOptions.of("brief.v1", 80)
+                            .withWanAddress("127.0.2.1:81")
+                            .withDrainDelay(Duration.ZERO));
+                    await("kv get --prefix rollcall/instances/brief", "wan.*127.0.2.1");
                     assertFindsNamesButNoSubsets(client);
                     brief.close();
                     await("instances brief.v1", "no instance");

@@ -65,6 +65,16 @@ final class AttributesJson {
         return listed ? json : json.put("namedPorts", InstanceRecord.json(attributes.ports()));
     }
 
+    /** Validates the WAN address of a definition, or derives it as the readers of its record will. */
+    static ServiceAttributes withCheckedWanAddress(ServiceAttributes attributes) {
+        if (!attributes.wanAddress().isEmpty()) {
+            SiteCopy.parseWanAddress(attributes.wanAddress());
+        } else if (attributes.consulExtension().contains("\"wan\"")) {
+            return attributes.withWanAddress(taggedWanAddress(consul(attributes)));
+        }
+        return attributes;
+    }
+
     /** Returns the address that a client of Consul has tagged as {@code wan}; empty if there is none. */
     private static String taggedWanAddress(JsonObject consul) {
         if (consul.getValue("taggedAddresses") instanceof JsonObject tagged

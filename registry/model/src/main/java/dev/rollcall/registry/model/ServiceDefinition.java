@@ -69,7 +69,8 @@ public record ServiceDefinition(
                 .map(CheckDefinition::tag)
                 .distinct()
                 .toList();
-        attributes = attributes.ofService(name).withCheckTags(decided);
+        attributes =
+                AttributesJson.withCheckedWanAddress(attributes.ofService(name).withCheckTags(decided));
         ServiceLimits.require(zone, weight, CheckTags.merged(tags, decided, any -> true), meta, attributes);
         for (String tag : decided) {
             if (tags.stream().anyMatch(tag::equalsIgnoreCase)) {
@@ -314,6 +315,11 @@ public record ServiceDefinition(
         public Builder address(@Nullable String newAddress) {
             address = newAddress;
             return this;
+        }
+
+        /** See {@link ServiceAttributes#wanAddress}. */
+        public Builder wanAddress(String hostAndPort) {
+            return attributes(given -> given.withWanAddress(hostAndPort));
         }
 
         public Builder port(int newPort) {

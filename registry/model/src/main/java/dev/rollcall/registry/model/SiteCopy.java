@@ -2,7 +2,6 @@ package dev.rollcall.registry.model;
 
 import dev.rollcall.net.Authority;
 import dev.rollcall.net.text.Labels;
-import io.netty.util.NetUtil;
 import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -41,12 +40,12 @@ public final class SiteCopy {
     /** Parses a host with an optional port, or throws {@link InvalidServiceException}. */
     public static Authority parseWanAddress(String text) {
         try {
-            Authority address = Authority.parse(
-                    NetUtil.isValidIpV6Address(text) && !text.startsWith("[") ? "[" + text + "]" : text);
-            HostPort.requireHost("the WAN address", address.host());
+            Authority address = Authority.parseWan(text);
+            boolean reachable = HostPort.problemOf(address.host()).isEmpty();
+            Validation.check(reachable, "the WAN address %s is malformed or a wildcard: name one host", address.host());
             return address;
         } catch (IllegalArgumentException e) {
-            throw new InvalidServiceException("the WAN address is not HOST or HOST:PORT: " + e.getMessage());
+            throw new InvalidServiceException(String.valueOf(e.getMessage()));
         }
     }
 

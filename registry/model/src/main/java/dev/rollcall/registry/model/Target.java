@@ -108,6 +108,11 @@ public record Target(
         return List.copyOf(candidates);
     }
 
+    /** Whether a text names a site, unless it is a registered name. */
+    public static boolean namesSite(String text) {
+        return candidates(text).stream().anyMatch(one -> !one.site.isEmpty());
+    }
+
     private static List<Target> subsets(String text) {
         List<Target> candidates = new ArrayList<>();
         Matcher port = PORT.matcher(text);

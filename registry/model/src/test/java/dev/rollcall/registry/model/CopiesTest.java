@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 
 /** Sets every field, also one that is added later, and checks that no copy or encoding loses it. */
 class CopiesTest {
-    private static final ServiceAttributes ATTRIBUTES = filledAttributes();
+    /** The site of a copy comes from its key, so no encoding has it. */
+    private static final ServiceAttributes ATTRIBUTES = filledAttributes().withSite("");
+
     private static final InstanceOverride DRAIN =
             InstanceOverride.drain(new InstanceOverride.Origin("disk", "ops", "n2", Instant.EPOCH, null));
     private static final ServiceDefinition DEFINITION = new ServiceDefinition(
@@ -106,7 +108,9 @@ class CopiesTest {
     @Test
     void everyTextIsCountedSharedAndShown() throws ReflectiveOperationException {
         for (RecordComponent field : ServiceAttributes.class.getRecordComponents()) {
-            if (sample(field) instanceof String text) {
+            // The table has one text for each site, and instances share no WAN address.
+            if (sample(field) instanceof String text
+                    && !List.of("site", "wanAddress").contains(field.getName())) {
                 assertTrue(ATTRIBUTES.texts().contains(text), field + " is not counted");
                 assertEquals("", field.getAccessor().invoke(ATTRIBUTES.mapTexts(any -> "")), field + " is not shared");
                 assertEquals(
@@ -115,6 +119,13 @@ class CopiesTest {
                         field + " in lookups");
             }
         }
+    }
+
+    @Test
+    void theWanAddressIsCountedAndShown() {
+        assertTrue(DEFINITION.heapBytes()
+                > DEFINITION.toBuilder().wanAddress("").build().heapBytes());
+        assertEquals("WANADDRESS", InstanceRecord.publicView(INSTANCE).getString("wanAddress"));
     }
 
     @Test
@@ -159,6 +170,8 @@ class CopiesTest {
                         JsonObject.of("Passing", 7, "Warning", 3),
                         "region",
                         "west",
+                        "wanAddress",
+                        "WANADDRESS",
                         "namedPorts",
                         JsonObject.of("grpc", 9090)),
                 InstanceRecord.encode(INSTANCE).getJsonObject("consul"));

@@ -1,5 +1,6 @@
 package dev.rollcall.net.registration;
 
+import dev.rollcall.net.Authority;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,11 @@ final class ConsulFallback {
         }
         if (service.remove("ports") instanceof Map<?, ?> ports && !ports.isEmpty()) {
             service.put("Ports", ConsulPorts.of(ports, entry.getOrDefault("port", 0)));
+        }
+        if (service.remove("wan-address") instanceof String text) {
+            Authority wan = Authority.parseWan(text);
+            Map<String, ?> tagged = Map.of("Address", wan.host(), "Port", Math.max(0, wan.port()));
+            service.put("TaggedAddresses", Map.of("wan", tagged));
         }
         int weight = service.remove("weight") instanceof Integer given ? given : WEIGHT_UNIT;
         // Agents before 0.2.0 know only the first form.

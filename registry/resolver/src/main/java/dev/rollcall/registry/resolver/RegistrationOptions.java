@@ -30,6 +30,11 @@ public final class RegistrationOptions {
         return new RegistrationOptions(instance.withAddress(host));
     }
 
+    /** Sets the {@code HOST} or {@code HOST:PORT} that clients at other sites connect to. */
+    public RegistrationOptions withWanAddress(String address) {
+        return new RegistrationOptions(instance.withWanAddress(address));
+    }
+
     /** Adds a port that clients select by its name, such as {@code grpc}. The port of {@link #of} stays the default. */
     public RegistrationOptions withPort(String name, int number) {
         return new RegistrationOptions(instance.withPort(name, number));

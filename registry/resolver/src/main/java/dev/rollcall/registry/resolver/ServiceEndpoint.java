@@ -23,6 +23,7 @@ import java.util.Map;
  * @param weight relative share of the traffic, 100 by default
  * @param name the name of the service as registered
  * @param registeredId the id as registered, which instances of several agents can share
+ * @param site where the instance runs; empty in a cluster without a name or a link
  */
 public record ServiceEndpoint(
         String service,
@@ -35,7 +36,8 @@ public record ServiceEndpoint(
         Map<String, String> meta,
         int weight,
         String name,
-        String registeredId) {
+        String registeredId,
+        String site) {
 
     /** Copies the collections and validates the fields that a connection needs. */
     public ServiceEndpoint {
@@ -58,7 +60,7 @@ public record ServiceEndpoint(
             List<String> tags,
             Map<String, String> meta,
             int weight) {
-        this(service, id, address, port, status, zone, tags, meta, weight, service, id);
+        this(service, id, address, port, status, zone, tags, meta, weight, service, id, "");
     }
 
     static List<ServiceEndpoint> of(String target, List<Endpoint> list) {
@@ -80,7 +82,8 @@ public record ServiceEndpoint(
                 e.meta(),
                 e.weight(),
                 e.service(),
-                e.registeredId());
+                e.registeredId(),
+                e.site());
     }
 
     /** Whether a connection to this remote address is one to the endpoint. */

@@ -122,8 +122,8 @@ final class ServiceStream {
         } else if (status == 401 || status == 403) {
             String advice = "set a token that may read the service with RollcallOptions.withToken";
             reopenLater(connection, "status " + status + ": " + advice);
-        } else if (status == 400) {
-            response.body().onSuccess(body -> refused(number, connection, body.toString()));
+        } else if (status == 400 || status == 404) {
+            response.body().onSuccess(body -> refused(number, connection, "status " + status + ": " + body));
         } else if (status != 200 || type == null || !type.startsWith(EVENT_STREAM)) {
             reopenLater(connection, "status " + status + ", content type " + type);
         } else {
@@ -157,7 +157,7 @@ final class ServiceStream {
             disconnected();
             open(connection);
         } else {
-            reopenLater(connection, "status 400: " + PlainText.escape(problem));
+            reopenLater(connection, PlainText.escape(problem));
         }
     }
 

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.LeaseGrantRequest;
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Copies the keys of one revision, the leases, the roles and the users into an empty etcd, and compares both stores. */
 public final class EtcdExport {
-    /** Agents change these keys without a client, and write them again in another store. The rules of services are an exception. */
+    /** Agents change these keys without a client, and write them again in another store. */
     private static final List<ByteString> OF_AGENTS = Stream.of(
                     "rollcall-voters/",
                     "rollcall/agents/",
@@ -31,7 +33,9 @@ public final class EtcdExport {
                     "rollcall/endpoints/",
                     "rollcall/history",
                     "rollcall/imports/",
-                    "rollcall/instances")
+                    "rollcall/instances",
+                    SiteLink.REPORTS,
+                    "rollcall/sites/")
             .map(ByteString::copyFromUtf8)
             .toList();
 
@@ -200,14 +204,20 @@ public final class EtcdExport {
             ByteString key = either(before, after);
             boolean same = after != null && after.getModRevision() <= revision;
             if (!same
-                    && (OF_AGENTS.stream().noneMatch(key::startsWith)
-                            || ServiceRules.serviceOf(key.toStringUtf8()) != null)
+                    && (OF_AGENTS.stream().noneMatch(key::startsWith) || isSetting(key.toStringUtf8()))
                     && !(before != null && after == null && hasEnded(before, alive))
                     && changed++ == 0) {
                 firstChanged = key.toStringUtf8();
             }
         });
         return changed == 0 ? null : "'" + firstChanged + "'" + (changed == 1 ? "" : " and " + (changed - 1) + " more");
+    }
+
+    /** Whether an operator writes this key, although it lies among those {@link #OF_AGENTS}. */
+    private static boolean isSetting(String key) {
+        return ServiceRules.serviceOf(key) != null
+                || key.startsWith(SiteLink.DEFINITIONS)
+                || List.of(SiteDirectory.NAME_KEY, SiteDirectory.DEFAULTS_KEY).contains(key);
     }
 
     private boolean hasEnded(KeyValue key, Set<Long> alive) {

@@ -134,6 +134,7 @@ public final class Feeds implements AutoCloseable {
         fields.put("port", port);
         fields.putIfAbsent("name", record.text("service", ""));
         fields.putIfAbsent("registeredId", record.text("id", ""));
+        fields.putIfAbsent("site", "");
         fields.put("hostport", new Authority(record.text("address", ""), port).toString());
         // Agents of 0.2.0 can send the weight 0, which nginx rejects.
         fields.put("weight", (int) Math.max(1, record.number("weight", 0)));

@@ -4,6 +4,7 @@ import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.StatusWeights;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -160,6 +161,10 @@ record ServiceEntry(
         if (!family.isEmpty() && !details.external() && !details.attributes().addressInherited()) {
             JsonObject own = JsonObject.of("Address", instance.address(), "Port", instance.port());
             addresses.put("lan" + family, own).put("wan" + family, own);
+        }
+        if (!details.attributes().wanAddress().isEmpty()) {
+            Instance remote = SiteCopy.atWanAddress(instance);
+            addresses.put("wan", JsonObject.of("Address", remote.address(), "Port", remote.port()));
         }
         for (String tag : stored.fieldNames()) {
             JsonObject one = stored.getJsonObject(tag);

@@ -246,7 +246,9 @@ public final class DiscoveryRoutes {
         } else if (catalog.isLocal()) {
             admitStream(context);
             EventStream<Selection> stream = stream(
-                    context, listEvents, () -> Quality.of(lookup, catalog.isLocal() && isIncomplete(catalog.all())));
+                    context,
+                    listEvents,
+                    () -> Quality.of(lookup, lookup, catalog.isLocal() && isIncomplete(catalog.all())));
             stream.open("services", listener -> {
                 LatestSelection readable = new LatestSelection(context, catalog, all -> listener.accept(all, false));
                 ReadScope.of(ApiRequest.of(context)).recheck(readable::update, stream::reset);
@@ -414,9 +416,10 @@ public final class DiscoveryRoutes {
         admitStream(context);
         Supplier<Quality> quality = () -> Objects.requireNonNullElse(
                 Targets.find(candidates, lookup::inspect)
-                        .map(found -> Quality.of(sourceOf(found), found.whole().incomplete()))
+                        .map(found -> Quality.of(
+                                lookup, sourceOf(found), found.whole().incomplete()))
                         .result(),
-                Quality.of(lookup, false));
+                Quality.of(lookup, lookup, false));
         EventStream<ServiceView> stream = stream(context, all ? instanceEvents : endpointEvents, quality);
         try {
             stream.open(
@@ -470,7 +473,7 @@ public final class DiscoveryRoutes {
         ListBody<Instance> body = ResponseBodies.service(
                 view, resolved.view(), all, lookup.directory().shown());
         if (resolved.target().site().isEmpty()
-                && view.endpoints().stream().anyMatch(one -> !one.site().isEmpty())) {
+                && view.instances().stream().anyMatch(one -> !one.site().isEmpty())) {
             body.put("failedOverTo", resolved.whole().view().failsOverTo());
         }
         if (!resolved.target().isWhole()

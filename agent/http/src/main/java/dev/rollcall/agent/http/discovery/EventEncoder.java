@@ -42,15 +42,19 @@ final class EventEncoder<T> {
     /**
      * What a client is told about the age and the completeness of a state.
      *
-     * @param ageSeconds time since the store was last available, or {@link #CURRENT}
+     * @param ageSeconds time since the store or a linked site was last available, or {@link #CURRENT}
+     * @param stale whether the store is unavailable. Clients ignore changes in such a list, so a lost link must not count
      */
-    record Quality(long ageSeconds, boolean incomplete) {
-        static Quality of(Lookup source, boolean incomplete) {
-            return new Quality(source.isOutdated() ? source.ageMs() / 1_000 : CURRENT, incomplete);
+    record Quality(long ageSeconds, boolean stale, boolean incomplete) {
+        static Quality of(Lookup local, Lookup source, boolean incomplete) {
+            long ageSeconds = source.isOutdated() ? source.ageMs() / 1_000 : CURRENT;
+            return new Quality(ageSeconds, local.isOutdated(), incomplete);
         }
 
         boolean isLike(Quality other) {
-            return (ageSeconds == CURRENT) == (other.ageSeconds == CURRENT) && incomplete == other.incomplete;
+            return (ageSeconds == CURRENT) == (other.ageSeconds == CURRENT)
+                    && stale == other.stale
+                    && incomplete == other.incomplete;
         }
     }
 
@@ -111,7 +115,7 @@ final class EventEncoder<T> {
             return Collections.emptyIterator();
         }
         if (quality.ageSeconds() != CURRENT) {
-            data.put("stale", true).put("age", quality.ageSeconds());
+            (quality.stale() ? data.put("stale", true) : data).put("age", quality.ageSeconds());
         }
         return data.incomplete(quality.incomplete())
                 .parts("event: " + name + "\nid: " + data.before().getLong("index") + "\ndata: ", "\n\n");

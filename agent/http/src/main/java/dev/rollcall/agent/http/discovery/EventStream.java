@@ -41,7 +41,7 @@ final class EventStream<T> {
     private boolean unsent;
     private boolean unsentReset;
     private SoftReference<T> lastSent = new SoftReference<>(null);
-    private Quality lastQuality = new Quality(EventEncoder.CURRENT, false);
+    private Quality lastQuality = new Quality(EventEncoder.CURRENT, false, false);
     /** The rest of the event that is being sent; null between events. */
     private @Nullable SoftReference<Iterator<Buffer>> rest;
 

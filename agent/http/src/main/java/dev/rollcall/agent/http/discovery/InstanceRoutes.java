@@ -69,8 +69,8 @@ public final class InstanceRoutes {
 
     private static final String SPLIT = "/v1/services/:name/split";
     private static final List<String> OVERRIDE_FIELDS = List.of("drain", "weight", "tags", "reason", "until", "for");
-    private static final List<String> SERVICE_FIELDS =
-            List.of("service", "id", "address", "port", "ports", "zone", "tags", "meta", "weight", "checks");
+    private static final List<String> SERVICE_FIELDS = List.of(
+            "service", "id", "address", "wanAddress", "port", "ports", "zone", "tags", "meta", "weight", "checks");
     private static final List<String> FAILOVER_FIELDS = List.of("to", "below", "returnAfterSeconds", "tags", "force");
     private static final List<String> CHECK_FIELDS = List.of("target", "http", "tag", "interval", "timeout");
 
@@ -288,6 +288,7 @@ public final class InstanceRoutes {
         }
         ServiceDefinition.Builder definition = ServiceDefinition.registeredAs(body.text("service"))
                 .address(body.text("address"))
+                .wanAddress(body.text("wanAddress"))
                 .port(body.number("port", 0))
                 .withoutPortCheck()
                 .zone(body.text("zone"))

@@ -12,7 +12,7 @@ import javax.naming.directory.InitialDirContext;
 
 /** Finds endpoints as a client of SRV records does: it resolves the target of each record. */
 final class DnsLookups {
-    private static final String SUFFIX = ".service.rollcall.";
+    private static final String SUFFIX = ".rollcall.";
 
     private DnsLookups() {}
 
@@ -38,7 +38,7 @@ final class DnsLookups {
                 Context.PROVIDER_URL,
                 "dns://127.0.0.1:" + host.dnsPort)));
         try {
-            return endpoints(service + SUFFIX, (name, type) -> {
+            return endpoints(service.endsWith(SUFFIX) ? service : service + ".service" + SUFFIX, (name, type) -> {
                 Attribute found = dns.getAttributes(name, new String[] {type}).get(type);
                 return found == null
                         ? List.of()

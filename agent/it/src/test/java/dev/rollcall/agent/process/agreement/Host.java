@@ -40,6 +40,9 @@ final class Host implements AutoCloseable {
     final int dnsPort = TestCluster.ports(1).get(0);
     final RollcallClient library;
 
+    /** The site that has the instances; empty for that of the agent. */
+    String linkedSite = "";
+
     private final Deque<Runnable> cleanups = new ArrayDeque<>();
     private final Map<String, List<Seen>> followed = new ConcurrentHashMap<>();
     private final Set<String> subscriptions = new TreeSet<>();

@@ -24,6 +24,7 @@ record ImportedInstance(Instance instance) implements Importer.Source {
         String label = Labels.of(one.name());
         ServiceAttributes attributes = ServiceAttributes.NONE
                 .withNames(label.equals(one.name()) ? "" : one.name(), one.id())
+                .withWanAddress(one.wanAddress())
                 .withPorts(one.ports());
         Instance instance = Importer.builder(
                         source, label, "pod-" + one.port(), InstanceDetails.NONE.withAttributes(attributes))

@@ -56,6 +56,28 @@ record Planned(String name, String id, String address, int port, String status, 
         return port % 4 == 0 ? Map.of() : Map.of(PORT_NAME, port + PORT_OFFSET);
     }
 
+    String wanHost() {
+        return port % 7 == 0 ? "::1" : "127.0.2." + (1 + port % 200);
+    }
+
+    /** Returns 0 if the WAN address has no port. */
+    int wanPort() {
+        return port % 2 == 0 ? 0 : port + 2 * PORT_OFFSET;
+    }
+
+    String wanAddress() {
+        return wanPort() == 0 ? wanHost() : wanHost().replace("::1", "[::1]") + ":" + wanPort();
+    }
+
+    Seen expectedAtOtherSite() {
+        return new Seen(
+                name,
+                id,
+                wanHost(),
+                wanPort() == 0 ? port : wanPort(),
+                expected().weight());
+    }
+
     Planned drained() {
         return new Planned(name, id, address, port, "draining", weight, warningWeight);
     }

@@ -61,6 +61,11 @@ enum Reader {
         return this != HISTORY && this != ENDPOINT_KEYS;
     }
 
+    /** The lists of all services are of one site, and never fail over. */
+    boolean mergesSites() {
+        return showsSplits() && this != FILTER && this != SEARCH;
+    }
+
     /** Prometheus scrapes each instance, whatever its share. */
     boolean showsSplits() {
         return takesTargets() && this != PROMETHEUS;
@@ -153,7 +158,7 @@ enum Reader {
 
     /** Selects as Consul's clients do: the worst check decides. Consul has the weight 0 for the smallest share. */
     private static List<Seen> consul(Host host, Asked asked) {
-        String request = "GET /v1/health/service/" + asked.name() + "?tag=" + asked.tag();
+        String request = "GET /v1/health/service/" + asked.name() + "?tag=" + asked.tag() + "&dc=" + asked.site();
         List<Seen> found = new ArrayList<>();
         objects(new JsonArray(host.send(request))).forEach(entry -> {
             List<String> checks = objects(entry.getJsonArray("Checks"))
@@ -194,7 +199,10 @@ enum Reader {
 
     /** Reads the table by the positions of its headings. */
     private static List<Seen> command(Host host, Asked asked) {
-        String shown = host.command("services", "--filter=service == \"" + asked.name() + "\"")
+        // A filter finds no copies in the local list of services.
+
+        String shown = host.command(
+                        "services", "--site=" + host.linkedSite, "--filter=service == \"" + asked.name() + "\"")
                 .lines()
                 .toList()
                 .get(1)

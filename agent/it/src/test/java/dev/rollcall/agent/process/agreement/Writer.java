@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** The ways to register an instance. A new one needs one row. */
 @SuppressWarnings("ImmutableEnumChecker") // the functions have no state
@@ -75,6 +76,7 @@ enum Writer {
                 "--service=" + one.name(),
                 "--service-id=" + one.id(),
                 "--service-address=" + one.address(),
+                "--service-wan-address=" + one.wanAddress(),
                 "--service-port=" + one.port(),
                 "--service-weight=" + one.weight(),
                 "--check=" + host.check(one));
@@ -93,7 +95,10 @@ enum Writer {
     }
 
     private static JsonObject entry(Host host, Planned one) {
-        return fields(one).put("name", one.name()).put("checks", JsonArray.of(JsonObject.of("http", host.check(one))));
+        return fields(one)
+                .put("name", one.name())
+                .put("wan-address", one.wanAddress())
+                .put("checks", JsonArray.of(JsonObject.of("http", host.check(one))));
     }
 
     private static void servicesFile(Host host, Planned one) throws IOException {
@@ -106,6 +111,7 @@ enum Writer {
         one.ports().forEach((name, number) -> ports.add(JsonObject.of("Name", name, "Port", number)));
         return JsonObject.of("ID", one.id(), "Address", one.address(), "Tags", List.of(one.tag()))
                 .mergeIn(one.ports().isEmpty() ? JsonObject.of("Port", one.port()) : JsonObject.of("Ports", ports))
+                .put("TaggedAddresses", Map.of("wan", Map.of("Address", one.wanHost(), "Port", one.wanPort())))
                 .put("Weights", JsonObject.of("Passing", one.weight() / 100, "Warning", one.warningWeight() / 100));
     }
 
@@ -130,7 +136,11 @@ enum Writer {
 
     private static void external(Host host, Planned one) {
         JsonArray checks = JsonArray.of(JsonObject.of("target", host.check(one)));
-        host.send("POST /v1/external " + fields(one).put("service", one.name()).put("checks", checks));
+        host.send("POST /v1/external "
+                + fields(one)
+                        .put("service", one.name())
+                        .put("wanAddress", one.wanAddress())
+                        .put("checks", checks));
     }
 
     private static void register(Host host, Planned one) {
@@ -142,6 +152,7 @@ enum Writer {
                 "--tag=" + one.tag(),
                 "--id=" + one.id(),
                 "--address=" + one.address(),
+                "--wan-address=" + one.wanAddress(),
                 "--port=" + one.port(),
                 "--weight=" + one.weight(),
                 "--check=" + host.check(one));
@@ -167,6 +178,7 @@ enum Writer {
         }
         host.library.register(options.withTags(one.tag())
                 .withAddress(one.address())
+                .withWanAddress(one.wanAddress())
                 .withWeight(one.weight())
                 .withHealth(() -> health)
                 .withTtl(Duration.ofMinutes(1))
@@ -180,7 +192,7 @@ enum Writer {
                 .put("id", "raw-" + one.port())
                 .put("status", one.status())
                 .put("agent", JsonObject.of("id", "other"))
-                .put("consul", JsonObject.of("name", one.name(), "id", one.id()));
+                .put("consul", JsonObject.of("name", one.name(), "id", one.id(), "wanAddress", one.wanAddress()));
         put(host, "rollcall/instances/" + key, record);
         if (Planned.getsTraffic(one.status())) {
             String socket = new Authority(one.address(), one.port()).toString();

@@ -9,6 +9,7 @@ import dev.rollcall.agent.process.TestBuild;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.fixture.Await;
+import io.vertx.core.json.JsonArray;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Registers random instances through each {@link Writer}, and compares each {@link Reader} with the expectation, before and after
- * overrides, for subsets and ports, and under a split. All that happens at a voter and at a client agent.
+ * overrides, for subsets and ports, and under a split. All that happens at a voter and at a client agent. A second site then reads
+ * the instances at their WAN addresses, by its link and by failover.
  */
 class WritersAgainstReadersIT {
     private static final int FIRST_PORT = 1_000;
@@ -77,7 +79,9 @@ class WritersAgainstReadersIT {
                         "--join=127.0.0.1:" + member.clientPort(),
                         "--listen-client-urls=http://127.0.0.1:" + port,
                         "--hold-used-only=" + random.nextBoolean()));
-        try (Host voter = new Host(directory, member, member.clientPort());
+        AgentProcess importer = AgentProcess.singleVoter("east", directory).withArguments("--datacenter=east");
+        try (Host east = new Host(directory, importer, importer.clientPort());
+                Host voter = new Host(directory, member, member.clientPort());
                 Host client = new Host(directory, sidecar, port)) {
             List<Host> hosts = List.of(voter, client);
             register(hosts, Writer.When.BEFORE_START);
@@ -88,6 +92,7 @@ class WritersAgainstReadersIT {
                         () -> !host.agent.alive() || host.send("GET /readyz").contains("ok"));
                 assertTrue(host.agent.alive(), host.agent::log);
             }
+            importer.start();
             register(hosts, Writer.When.RUNNING);
             for (Case one : cases) {
                 Await.until(
@@ -103,11 +108,15 @@ class WritersAgainstReadersIT {
                                     one.writer(), one.host(), override(one.instance(), Planned.oneOf(random, hosts))));
             compare(hosts);
 
+            compareWanAddresses(voter);
+            compareCopies(east, voter);
+
             for (String name : names) {
                 compareSubsets(Planned.oneOf(random, hosts), name);
                 Planned.oneOf(random, hosts).command("split", name, "canary=10", "old=0", "--force");
                 compareShares(Planned.oneOf(random, hosts), name);
             }
+            new MixedService(east, voter).check();
         }
     }
 
@@ -157,6 +166,43 @@ class WritersAgainstReadersIT {
                 int turn = names.indexOf(name);
                 String spelling = (turn + TestBuild.SEED) % 2 == 0 ? name.toUpperCase(Locale.ROOT) : Labels.of(name);
                 awaitAgreement(expected, reader, hosts.get(turn % hosts.size()), Asked.whole(spelling));
+            }
+        }
+    }
+
+    private void compareWanAddresses(Host host) {
+        for (String name : names) {
+            assertEquals(
+                    instancesOf(name).map(Planned::wanHost).sorted().toList(),
+                    Reader.objects(new JsonArray(host.send("GET /v1/catalog/service/" + name)))
+                            .map(entry -> entry.getJsonObject("ServiceTaggedAddresses")
+                                    .getJsonObject("wan")
+                                    .getString("Address"))
+                            .sorted()
+                            .toList());
+        }
+    }
+
+    private void compareCopies(Host east, Host west) {
+        Await.until("east is ready", () -> east.send("GET /readyz").contains("ok"));
+        east.command("site", "add", "west", "--join=127.0.0.1:" + west.port);
+        east.command("failover", "--default", "--to=west");
+        east.linkedSite = "west";
+        for (String name : names) {
+            List<Seen> expected = instancesOf(name)
+                    .filter(one -> Planned.getsTraffic(one.status()))
+                    .map(Planned::expectedAtOtherSite)
+                    .toList();
+            String merged = (names.indexOf(name) + TestBuild.SEED) % 2 == 0 ? "all" : "";
+            for (Reader reader : Reader.values()) {
+                List<String> lines =
+                        lines(expected.stream().map(reader.expressible).toList());
+                if (reader.takesTargets()) {
+                    awaitAgreement(lines, reader, east, Asked.whole(name).at("west"));
+                }
+                if (reader.mergesSites() && !expected.isEmpty()) {
+                    awaitAgreement(lines, reader, east, Asked.whole(name).at(merged));
+                }
             }
         }
     }

@@ -197,10 +197,13 @@ class EtcdExportIT {
         String output = exportAround(1, () -> {
             put("changed", "2", 0);
             put("new", "2", 0);
+            put("rollcall/instances/.name", "east", 0);
+            put("rollcall/sites/west/web/copy", "2", 0);
+            put("rollcall/links/west", "2", 0);
             put("rollcall/instances/web/.rules", "2", 0);
             call(source, "kv/deleterange", "{'key':<deleted>}");
         });
-        assertContains("was written during the copy, so etcd lacks the changes of 'changed' and 3 more", output);
+        assertContains("was written during the copy, so etcd lacks the changes of 'changed' and 4 more", output);
         assertEquals(before, keys(target));
     }
 

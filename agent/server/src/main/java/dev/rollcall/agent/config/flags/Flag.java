@@ -306,6 +306,7 @@ public enum Flag {
             "this host's address on the route to the members",
             "Address of the service. The default is updated when the host's address changes.",
             Trait.APP),
+    SERVICE_WAN_ADDRESS("HOST[:PORT]", "", "Address of the service for other sites.", Trait.APP),
     SERVICE_TAG("TAG", "", "Tag of the instance.", Trait.APP, Trait.REPEATED),
     SERVICE_META("K=V", "", "Metadata entry of the instance.", Trait.APP, Trait.REPEATED),
     SERVICE_ZONE("ZONE", "--zone", "Zone of the instance.", Trait.APP),

@@ -89,6 +89,7 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
                     .port(unnamed(port))
                     .registeredId(settings.text(Flag.SERVICE_ID))
                     .address(settings.has(Flag.SERVICE_ADDRESS) ? settings.text(Flag.SERVICE_ADDRESS) : defaultAddress)
+                    .wanAddress(settings.value(Flag.SERVICE_WAN_ADDRESS, "", text -> text))
                     .zone(settings.value(Flag.SERVICE_ZONE, zone, text -> text))
                     .weight(settings.number(Flag.SERVICE_WEIGHT, ServiceDefinition.DEFAULT_WEIGHT, 1, 65_535))
                     .ttl(Duration.ofSeconds(
