@@ -10,6 +10,7 @@ import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.HashSet;
@@ -20,6 +21,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The other sites of a table. The copies of each are a table of their own on the same loop, so no site takes the memory of
@@ -27,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 @API(status = API.Status.INTERNAL)
 public final class Sites {
+    private static final Logger LOG = LoggerFactory.getLogger(Sites.class);
     private static final long TICK_MS = 1_000;
     /** How long a list waits for the copies from the local store. */
     private static final long LOAD_MS = 3_000;
@@ -54,6 +58,7 @@ public final class Sites {
     private volatile Set<String> linked = Set.of();
     private volatile long generation;
     private boolean ticking;
+    private boolean denied;
     private boolean closed;
 
     Sites(EndpointTable local, HeldServices.Table parts, UpdateNotifier topics) {
@@ -282,8 +287,18 @@ public final class Sites {
         if (ticking) {
             loop.after(TICK_MS, this::tick);
             review();
+            warnIfDenied();
             refresh(failovers.due(model.snapshot()::holds, loop.monotonicMs()));
             topics.names().forEach(service -> withCopies(model.snapshot().find(service)));
+        }
+    }
+
+    private void warnIfDenied() {
+        boolean before = denied;
+        denied = tables.values().stream()
+                .anyMatch(table -> table.storeError() instanceof KeyValueException e && e.isDenied());
+        if (denied && !before) {
+            LOG.warn("this agent sees no other site and cannot fail over: let its user read rollcall/sites/");
         }
     }
 

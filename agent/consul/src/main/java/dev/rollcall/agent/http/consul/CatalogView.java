@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -59,13 +60,18 @@ record CatalogView(
         return services.paged() ? ofPage : null;
     }
 
-    /** Returns all instances. */
+    /** Returns all instances, also those of the sites to which a service fails over. */
     Stream<ServiceEntry> entries() {
-        return entries(instance -> true);
+        return entries(ServiceView::routed, instance -> true);
+    }
+
+    /** Selects among the instances of this site, because a node of another one can have the same name. */
+    Stream<ServiceEntry> entries(Predicate<Instance> wanted) {
+        return entries(UnaryOperator.identity(), wanted);
     }
 
     /** Creates each entry when it is needed. {@link Stream#flatMap} would create all entries of a service at once. */
-    Stream<ServiceEntry> entries(Predicate<Instance> wanted) {
+    private Stream<ServiceEntry> entries(UnaryOperator<ServiceView> list, Predicate<Instance> wanted) {
         Iterator<ServiceView> views = services.services().iterator();
         Iterator<ServiceEntry> entries = new Iterator<>() {
             private Iterator<ServiceEntry> service = serverEntries()
@@ -76,7 +82,7 @@ record CatalogView(
             public boolean hasNext() {
                 while (!service.hasNext() && views.hasNext()) {
                     ServiceView view = views.next();
-                    service = view.routed().instances().stream()
+                    service = list.apply(view).instances().stream()
                             .filter(wanted)
                             .map(instance -> ServiceEntry.of(instance, datacenter, view.index()))
                             .iterator();

@@ -113,6 +113,7 @@ class RegisteredNamesTest {
     @Test
     void newWeightOfAWarningIsAnEvent() {
         ServiceView sent = ServiceView.of(LABEL, 1, List.of(warning(NAME, 2)));
-        assertNotNull(ResponseBodies.update(sent, ServiceView.of(LABEL, 2, List.of(warning(NAME, 3))), false, false));
+        assertNotNull(
+                ResponseBodies.update(sent, ServiceView.of(LABEL, 2, List.of(warning(NAME, 3))), false, false, ""));
     }
 }
