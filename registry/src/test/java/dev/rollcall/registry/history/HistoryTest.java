@@ -392,7 +392,12 @@ class HistoryTest {
     }
 
     private History start(String name) {
-        return start(name, 10_000, () -> 0);
+        History agent = start(name, 10_000, () -> 0);
+        if (agents.size() == 1) {
+            // Of the changes before its first list, a recorder learns only the last one.
+            Await.until("the recorder watches the instances", () -> store.openWatches() >= 2);
+        }
+        return agent;
     }
 
     /** Starts an agent that knows a revision without instances, where the history begins. */
