@@ -23,7 +23,9 @@ public enum EventType {
     /** An operator has set or ended the split of the service; the reason has the shares. The event has no instance. */
     SPLIT,
     /** An operator has changed the rule of failover, or the service has failed over or returned. The event has no instance. */
-    FAILOVER;
+    FAILOVER,
+    /** This site has a new name, or a link has changed. The name of the site takes the place of the instance. */
+    SITE;
 
     private final String text = name().toLowerCase(Locale.ROOT);
 
@@ -34,7 +36,11 @@ public enum EventType {
 
     /** Whether the instance does not exist afterwards. */
     boolean isRemoval() {
-        return this == DEREGISTERED || this == EXPIRED || this == CONFIRMED || this == SPLIT || this == FAILOVER;
+        return this == DEREGISTERED || this == EXPIRED || this == CONFIRMED || this == SPLIT || concernsSites();
+    }
+
+    boolean concernsSites() {
+        return this == FAILOVER || this == SITE;
     }
 
     static EventType of(Status status) {

@@ -76,7 +76,7 @@ public final class History {
 
     private static long revisionWithoutInstances(EndpointTable table) {
         TableSnapshot snapshot = table.snapshot();
-        if (!table.directory().links().isEmpty()) {
+        if (table.directory().inUse() || !table.directory().links().isEmpty()) {
             return 0;
         }
         if (snapshot.holdsAll()) {

@@ -31,6 +31,10 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
         // Earlier releases drop the rest of a block after a type that they do not know.
         if (change.type() == EventType.CONFIRMED || change.type() == EventType.SPLIT) {
             json.put("event", EventType.DEREGISTERED.text()).put(change.type().text(), true);
+        } else if (change.type().concernsSites()) {
+            // Their doctor reports repeated removals, and their recorder takes any other status for a lost instance.
+            json.put("event", EventType.CHANGED.text()).put("status", Status.DRAINING.text());
+            json.put(change.type().text(), true);
         }
         if (late) {
             json.put("late", true);
@@ -42,7 +46,7 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
     }
 
     private static EventType typeOf(JsonReader json) {
-        return Stream.of(EventType.CONFIRMED, EventType.SPLIT)
+        return Stream.of(EventType.CONFIRMED, EventType.SPLIT, EventType.FAILOVER, EventType.SITE)
                 .filter(type -> json.flag(type.text()))
                 .findFirst()
                 .orElseGet(() -> EventType.parse(json.text("event")));
@@ -52,6 +56,7 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
     static HistoryEvent decode(JsonObject encoded) {
         JsonReader json = new JsonReader(encoded).require("time", "sequence", "revision", "service", "instance");
         long timeMs = json.longNumber("time");
+        EventType type = typeOf(json);
         return new HistoryEvent(
                 json.longNumber("sequence"),
                 timeMs,
@@ -63,8 +68,8 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
                         json.text("service"),
                         json.text("instance"),
                         json.text("address"),
-                        typeOf(json),
-                        Status.parse(json.text("status")),
+                        type,
+                        type.concernsSites() ? Status.PASSING : Status.parse(json.text("status")),
                         json.text("agent"),
                         json.text("reason"),
                         json.text("user"),

@@ -28,6 +28,9 @@ public record InstanceChange(
         String user,
         String name,
         String registeredId) {
+    /** Takes the place of the service in events of the whole site. Only a permission for all services covers this name. */
+    public static final String SITES = "_sites";
+
     private static final int MAX_TEXT_LENGTH = 256;
 
     public InstanceChange {

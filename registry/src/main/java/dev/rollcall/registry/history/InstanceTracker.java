@@ -6,17 +6,12 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.model.InstanceUsers;
-import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
-import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -30,16 +25,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class InstanceTracker {
 
-    private static final int MAX_CONFIRMATION = 2_000;
-    private static final int MAX_ENDED_SPLITS = 100;
-
     private final Map<String, Known> instances = new HashMap<>();
     private final int maxInstances;
     /** Whether instances were left out, so that an unknown key need not be new, and a missing one need not be gone. */
     private boolean incomplete;
 
-    /** The services whose split has ended with a record that names the user. The deletion that follows is no further event. */
-    private final Set<String> endedSplits = new HashSet<>();
+    private final ServiceEvents services = new ServiceEvents();
 
     InstanceTracker(int maxInstances) {
         this.maxInstances = maxInstances;
@@ -123,6 +114,7 @@ final class InstanceTracker {
 
     /** Adds the record of an instance without an event. */
     void add(Pair pair) {
+        services.add(pair);
         Instance instance = decode(pair);
         if (instance != null && hasRoomFor(pair)) {
             instances.put(pair.key(), Known.of(pair, instance));
@@ -139,17 +131,13 @@ final class InstanceTracker {
     @Nullable
     Observed apply(Change change) {
         Pair pair = change.pair();
-        String ruled = ServiceRules.serviceOf(pair.key());
-        if (ruled != null) {
-            return split(ruled, change);
+        InstanceChange ofService = services.apply(change);
+        if (ofService != null) {
+            return observed(ofService, 0);
         }
         if (change.deleted()) {
             Known removed = instances.remove(pair.key());
             return removed == null ? unknown(pair) : observed(removed.removal(pair.modRevision()), removed.lease());
-        }
-        if (pair.key().startsWith(InstanceRecord.INSTANCES)
-                && pair.key().indexOf('/', InstanceRecord.INSTANCES.length()) < 0) {
-            return confirmation(pair);
         }
         Instance instance = decode(pair);
         if (instance == null) {
@@ -190,46 +178,6 @@ final class InstanceTracker {
                 ? now.state()
                 : compare(before, now, DefinitionChange.describe(old, current));
         return event == null ? null : observed(event, 0);
-    }
-
-    private @Nullable Observed split(String service, Change change) {
-        if (endedSplits.remove(service) && change.deleted()) {
-            return null;
-        }
-        Pair pair = change.pair();
-        ServiceRules rules = change.deleted() ? ServiceRules.NONE : ServiceRules.decode(pair.value());
-        String reason =
-                rules.split().isEmpty() ? "the split has ended" : rules.split().toString();
-        if (!rules.problem().isEmpty()) {
-            reason = "the rules are ignored: " + rules.problem();
-        } else if (rules.split().isEmpty() && !change.deleted() && endedSplits.size() < MAX_ENDED_SPLITS) {
-            endedSplits.add(service);
-        }
-        return ofService(service, pair, EventType.SPLIT, PlainText.escape(reason), rules.user());
-    }
-
-    /** Returns an event without an instance. */
-    private Observed ofService(String service, Pair cause, EventType type, String reason, String user) {
-        Status status = type == EventType.SPLIT ? Status.PASSING : Status.CRITICAL;
-        String by = InstanceUsers.truncated(user);
-        return observed(
-                new InstanceChange(cause.modRevision(), service, "", "", type, status, "", reason, by, "", ""), 0);
-    }
-
-    /** Returns null if another program has written the key. */
-    private @Nullable Observed confirmation(Pair pair) {
-        String service = pair.key().substring(InstanceRecord.INSTANCES.length());
-        try {
-            JsonObject json =
-                    pair.value().length() > MAX_CONFIRMATION ? new JsonObject() : new JsonObject(pair.value());
-            if (!DnsLabel.isLegal(service) || !json.containsKey("lossConfirmed")) {
-                return null;
-            }
-            String user = json.getValue("user") instanceof String name ? name : "";
-            return ofService(service, pair, EventType.CONFIRMED, "the lost instances are gone", user);
-        } catch (DecodeException malformed) {
-            return null;
-        }
     }
 
     private Observed observed(InstanceChange change, long lease) {

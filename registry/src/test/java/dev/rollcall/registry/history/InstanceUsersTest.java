@@ -56,7 +56,7 @@ class InstanceUsersTest {
         HistoryEvent event = HistoryEvent.of(1, 2, false, set);
         assertEquals("deregistered", event.encode().getString("event"));
         assertEquals(event, HistoryEvent.decode(event.encode()));
-        assertEquals("the split has ended", apply(key, "").reason());
+        assertEquals("all rules of the service are deleted", apply(key, "").reason());
 
         assertEquals("carol", apply(key, "{\"split\":{},\"user\":\"carol\"}").user());
         assertNull(tracker.apply(new KeyValue.Change(new KeyValue.Pair(key, "", 0, ++revision, 0), true)));

@@ -138,7 +138,7 @@ public final class HistoryRoutes {
         InstanceChange change = event.change();
         JsonObject json =
                 change.addTo(JsonObject.of("time", time(event.timeMs()))).put("reason", change.reason());
-        if (service != null) {
+        if (service != null || change.service().equals(InstanceChange.SITES)) {
             json.remove("service");
         }
         if (event.late()) {
