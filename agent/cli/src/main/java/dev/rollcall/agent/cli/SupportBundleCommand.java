@@ -45,6 +45,7 @@ final class SupportBundleCommand extends RemoteCommand implements Callable<Integ
             Map.entry("ready.txt", "/readyz?verbose"),
             Map.entry("version.json", "/version"),
             Map.entry("members.json", "/v1/members"),
+            Map.entry("sites.json", "/v1/sites"),
             Map.entry("flags.txt", "/debug/config"),
             Map.entry("threads.txt", "/debug/threads"),
             Map.entry("log.txt", "/debug/log"));

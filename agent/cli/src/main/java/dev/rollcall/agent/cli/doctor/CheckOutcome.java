@@ -13,6 +13,7 @@ import java.util.Set;
  */
 public record CheckOutcome(String name, String summary, boolean skipped, List<Finding> findings) {
     static final String REQUESTS = "requests";
+    static final String SITES = "sites";
 
     private static final Set<String> TRANSIENT = Set.of("agents", "leader", "data");
 
@@ -26,7 +27,7 @@ public record CheckOutcome(String name, String summary, boolean skipped, List<Fi
 
     /** Whether the findings of this check are problems, and not only warnings. */
     public boolean isDecisive() {
-        return !name.equals(REQUESTS);
+        return !name.equals(REQUESTS) && !name.equals(SITES);
     }
 
     /** Whether there is a problem that can pass by itself within seconds, such as an election. */

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param services the services with their numbers of instances; empty if there are none, or no agent returned them
  * @param events changes of instances in the last hour, newest first
  * @param listed all agents of the cluster, as in {@code /v1/agents}; empty if no agent returned them
+ * @param sites the response of {@code /v1/sites}; empty if no agent returned it
  */
 record ClusterReport(
         Instant time,
@@ -33,7 +34,8 @@ record ClusterReport(
         Map<String, PortState> ports,
         List<JsonReader> services,
         List<JsonReader> events,
-        List<JsonReader> listed) {
+        List<JsonReader> listed,
+        JsonReader sites) {
 
     /** The agents that respond, by the name for the user: that of the member, or the address of a client agent. */
     Map<String, AgentReport> agents() {

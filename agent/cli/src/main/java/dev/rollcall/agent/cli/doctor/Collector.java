@@ -82,6 +82,7 @@ final class Collector {
         CompletableFuture<List<JsonReader>> services = run(() -> services(endpoints));
         CompletableFuture<List<JsonReader>> events = run(() -> history(endpoints));
         CompletableFuture<List<JsonReader>> listed = run(() -> listed(endpoints, members));
+        CompletableFuture<JsonReader> sites = run(() -> get(endpoints, "/v1/sites", "links"));
         Map<Endpoint, PortState> states = forEach(new LinkedHashSet<>(urls.values()), PortState::of);
         Map<String, PortState> ports = new LinkedHashMap<>();
         urls.forEach((url, endpoint) -> ports.put(url, states.get(endpoint)));
@@ -94,7 +95,8 @@ final class Collector {
                 ports,
                 services.join(),
                 events.join(),
-                listed.join());
+                listed.join(),
+                sites.join());
     }
 
     /** Returns all agents. Members that have not recorded their datacenter are asked for it. */

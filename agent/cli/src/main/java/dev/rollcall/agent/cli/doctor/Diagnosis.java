@@ -61,6 +61,8 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
         }
         List<CheckOutcome> all = new ArrayList<>(List.of(agents));
         CHECKS.forEach(check -> all.add(check.apply(report)));
+        SiteChecks.links(report).ifPresent(all::add);
+        SiteChecks.warnings(report).ifPresent(all::add);
         XdsChecks.xds(report).ifPresent(all::add);
         ServiceChecks.requests(report).ifPresent(all::add);
         return all;

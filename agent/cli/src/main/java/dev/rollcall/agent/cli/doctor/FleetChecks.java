@@ -128,7 +128,7 @@ public final class FleetChecks {
         return some(agents.stream().map(agent -> agent.text("id")).toList());
     }
 
-    private static String some(List<String> names) {
+    static String some(List<String> names) {
         Stream<String> more =
                 names.size() > MAX_NAMES ? Stream.of((names.size() - MAX_NAMES) + " more") : Stream.empty();
         return Diagnosis.names(Stream.concat(names.stream().limit(MAX_NAMES), more));

@@ -145,7 +145,9 @@ final class ServiceChecks {
     static CheckOutcome registrations(ClusterReport report) {
         Map<String, Map<String, List<JsonReader>>> removals = new TreeMap<>();
         for (JsonReader event : report.events()) {
-            if (REMOVALS.contains(event.text("event"))) {
+            // Earlier releases show a split as a removal without an instance.
+            if (REMOVALS.contains(event.text("event"))
+                    && !event.text("instance").isEmpty()) {
                 removals.computeIfAbsent(RegisteredNames.service(event), service -> new TreeMap<>())
                         .computeIfAbsent(event.text("instance"), instance -> new ArrayList<>())
                         .add(event);

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli.doctor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.cli.doctor.AgentReport.ClockOffset;
@@ -20,6 +21,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -45,6 +47,7 @@ class DiagnosisTest {
     private final List<JsonObject> services = new ArrayList<>();
     private final List<JsonObject> events = new ArrayList<>();
     private final List<JsonObject> listed = new ArrayList<>();
+    private final JsonObject sites = new JsonObject();
 
     private Map<String, String> metricsOf(int member) {
         return metrics.computeIfAbsent(member, first -> new HashMap<>());
@@ -157,7 +160,8 @@ class DiagnosisTest {
                 ports,
                 readers(services),
                 readers(events),
-                readers(listed));
+                readers(listed),
+                new JsonReader(sites));
     }
 
     /** Otherwise all checks would be skipped, and the result would be that there is no problem. */
@@ -180,7 +184,8 @@ class DiagnosisTest {
                 Map.of(),
                 List.of(),
                 List.of(),
-                List.of()));
+                List.of(),
+                new JsonReader(sites)));
         assertEquals(problem, checks.get(0).findings().get(0).problem());
     }
 
@@ -214,7 +219,8 @@ class DiagnosisTest {
                         Map.of(),
                         List.of(),
                         List.of(),
-                        List.of()))
+                        List.of(),
+                        new JsonReader(sites)))
                 .orElseThrow();
         assertEquals(findings, check.findings().size());
         check.findings().forEach(finding -> assertContains("gw a Cluster: wrong", finding.problem()));
@@ -231,8 +237,76 @@ class DiagnosisTest {
         reports.put(new Endpoint("10.0.0.1", 2379), report);
         reports.put(dead, AgentReport.unreachable(AgentReport.Cause.OTHER, "cannot connect"));
         ClusterReport cluster = new ClusterReport(
-                NOW, List.of(given), reports, Map.of(), List.of(), Map.of(), List.of(), List.of(), List.of());
+                NOW,
+                List.of(given),
+                reports,
+                Map.of(),
+                List.of(),
+                Map.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                new JsonReader(sites));
         assertEquals(List.of(given, dead), List.copyOf(cluster.distinctAgents()));
+    }
+
+    private JsonObject link(String state) {
+        JsonObject link = JsonObject.of("name", "west", "state", state, "lagSeconds", state.equals("up") ? 0 : 70);
+        sites.put("links", JsonArray.of(link));
+        return link;
+    }
+
+    private boolean fails() {
+        return diagnose().stream()
+                .anyMatch(check -> check.isDecisive() && !check.findings().isEmpty());
+    }
+
+    @Test
+    void onlyAClusterWithLinksHasTheirCheck() {
+        List<CheckOutcome> expected = new ArrayList<>(diagnose());
+        sites.put("site", "east").put("links", new JsonArray());
+        assertEquals(expected, diagnose());
+        link("up");
+        expected.add(CheckOutcome.of("links", "west is up (lag 0s)", List.of()));
+        assertEquals(expected, diagnose());
+        link("connecting");
+        assertFalse(fails());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"lost, '', may be outdated", "expired, '', are missing", "connecting, no route, are missing: no route"})
+    void brokenLinkIsProblem(String state, String problem, String effect) {
+        link(state).put("problem", problem);
+        assertContains("west is " + state + " (lag 70s), so its instances " + effect, onlyProblem("links"));
+        assertTrue(fails());
+    }
+
+    @Test
+    void failoversOmissionsAndIneffectiveRulesAreWarnings() {
+        link("up").put("unreachable", 2);
+        listed.get(0).put("version", "0.3.0");
+        listed.get(1).put("version", "0.10.0");
+        sites.mergeIn(new JsonObject("""
+                {"defaultFailover": {"to": ["north"]},
+                 "failovers": [{"service": "web", "failover": {"to": ["west", "south"]}, "failedOverTo": ["west"]}]}
+                """));
+        assertEquals(
+                List.of(
+                        "web fails over to west",
+                        "agents before 0.3.0 ignore the rules of failover: n3",
+                        "west: 2 instances at loopback addresses are left out: give them a WAN address",
+                        "the rule of failover for all services names north, which has no link",
+                        "the rule of failover for web names south, which has no link"),
+                SiteChecks.warnings(report()).orElseThrow().findings().stream()
+                        .map(CheckOutcome.Finding::problem)
+                        .toList());
+        assertFalse(fails());
+    }
+
+    @Test
+    void splitsThatAnEarlierReleaseShowsAreNoRemovals() {
+        events.addAll(Collections.nCopies(5, JsonObject.of("service", "web", "instance", "", "event", "deregistered")));
+        assertEquals(List.of(), problems());
     }
 
     /** Checks that there is one problem, and returns its text and the advice. */

@@ -39,7 +39,7 @@ class SupportBundleIT {
 
     @Test
     void containsDiagnosticsAndNoSecrets(@TempDir Path directory) throws Exception {
-        List<Integer> ports = TestCluster.ports(2);
+        List<Integer> ports = TestCluster.ports(3);
         port = ports.get(0);
         String peer = "http://127.0.0.1:" + ports.get(1);
         try (AgentProcess agent = new AgentProcess(
@@ -61,6 +61,14 @@ class SupportBundleIT {
             // The bundle has to contain this line, which can follow the first successful probe.
             Await.until("the agent is ready", () -> agent.log().contains("ready to serve client requests"));
             post("/v3/kv/put", "{\"key\":\"azE=\",\"value\":\"N2h1bmRlci01dG9ybQ==\"}"); // SECRET in Base64
+            Path password = Files.writeString(directory.resolve("password"), SECRET);
+            String join = "--join=127.0.0.1:" + ports.get(2);
+            assertEquals(
+                    0,
+                    run("site", "add", "west", join, "--force", "--join-user=east", "--join-password-file=" + password),
+                    output::toString);
+            Await.until("the importer has tried the link", () -> agent.log().contains("site west: cannot read"));
+
             Path open = directory.resolve("open.zip");
             assertEquals(0, run("support-bundle", open.toString()), output::toString);
             assertComplete(open);
@@ -100,6 +108,8 @@ class SupportBundleIT {
                 assertFalse(text.contains("N2h1bmRlci01dG9ybQ"), entry::getName);
             }
         }
+        assertContains("\"name\":\"west\"", files.get("sites.json"));
+        assertContains("west is connecting", files.get("doctor.txt"));
         assertContains("CHECK ", files.get("doctor.txt"));
         assertContains("\"raft\"", files.get("threads.txt"));
         assertContains("--initial-cluster-token=(hidden)", files.get("flags.txt"));
