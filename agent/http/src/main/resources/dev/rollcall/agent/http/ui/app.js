@@ -7,8 +7,9 @@ import { keysView } from './keys.js';
 import { membersView } from './members.js';
 import { serviceView } from './service.js';
 import { servicesView } from './services.js';
+import { sitesView } from './sites.js';
 
-const VIEWS = { services: servicesView, history: historyView, agents: agentsView, members: membersView, keys: keysView };
+const VIEWS = { services: servicesView, history: historyView, agents: agentsView, members: membersView, keys: keysView, sites: sitesView };
 /** Changes in quick succession are shown at once. */
 const REDRAW_MS = 100;
 

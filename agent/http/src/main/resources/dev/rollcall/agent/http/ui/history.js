@@ -4,6 +4,8 @@ import { h, hasWords, notice, search, time, update } from './dom.js';
 
 /** Agents record a change within this time. */
 const RECORDED_MS = 1_500;
+/** No stream announces the events of links. */
+const REFRESH_MS = 10_000;
 const PAGE = 50;
 
 const STATUSES = { registered: 'starting', deregistered: 'gone', expired: 'critical', confirmed: 'gone', changed: 'starting' };
@@ -26,7 +28,7 @@ function item({ event, first, service }) {
       h('strong', {}, event.event), event.count > 1 && ` ${event.count} times`,
       h('span', { class: 'what' }, service
         ? event.registeredId ?? event.instance
-        : h('a', { href: `#/services/${event.service}`, 'data-row': true }, fullName(event))),
+        : h('a', { href: event.service ? `#/services/${event.service}` : '#/sites', 'data-row': true }, fullName(event) || 'all services')),
       event.reason && h('p', {}, event.reason),
       h('small', {}, [event.address, event.agent && `by ${event.agent}`, event.user && `user ${event.user}`].filter(Boolean).join(' · '))));
 }
@@ -107,6 +109,7 @@ export function timeline(path, { service } = {}) {
 
 export function historyView() {
   const events = timeline('v1/history');
+  const timer = setInterval(() => document.hidden || events.refresh(), REFRESH_MS);
   return {
     title: 'History',
     element: h('section', { class: 'narrow' },
@@ -116,6 +119,9 @@ export function historyView() {
         events.refresh();
       }
     },
-    close: events.close,
+    close() {
+      clearInterval(timer);
+      events.close();
+    },
   };
 }

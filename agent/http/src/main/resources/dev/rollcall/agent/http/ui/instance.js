@@ -13,7 +13,7 @@ const SHOWN_META = 4;
  *     tag?: string }} Check
  * @typedef {import('./override.js').Changeable & { address: string, port: number, status: string, zone: string, ttl: number,
  *     meta: Record<string, string>, agent: { id: string }, checks?: Check[], reason?: string, external?: boolean, imported?: boolean,
- *     effectiveWeight?: number, share: number, noTraffic?: string, ports?: Record<string, number>,
+ *     effectiveWeight?: number, site?: string, share: number, noTraffic?: string, ports?: Record<string, number>,
  *     users?: { registration?: string, drain?: string } }} Instance
  *
  * @typedef {object} Card
@@ -61,7 +61,7 @@ function checkItem(check) {
 
 /**
  * @param {Card} card
- * @param {Actions} actions
+ * @param {Actions} [actions]
  */
 function details({ instance, outputs, busy }, actions) {
   // The owner knows the outputs of the checks, and the record their names.
@@ -69,18 +69,19 @@ function details({ instance, outputs, busy }, actions) {
   const checks = outputs?.checks.map((check, i) => ({ ...check, name: named[i]?.name || check.target })) ?? named;
   return h('div', { class: 'details' },
     h('ul', { class: 'checks' }, checks.map(checkItem)),
-    h('p', { class: 'outputs' },
+    actions && h('p', { class: 'outputs' },
       h('button', { disabled: busy, onclick: () => actions.fetchOutputs(instance) }, 'Fetch check output'),
       outputs?.time && h('small', {}, checks.length ? `fetched at ${moment(outputs.time)}` : 'The instance has no checks.')));
 }
 
 /**
  * @param {Card} card
- * @param {Actions} actions
+ * @param {Actions} [actions] none for a copy, which only its own site can change
  */
 export function instanceCard(card, actions) {
   const { instance, local, outputs, lease, needsLogin, open, busy, error } = card;
   const { override, reason, users } = instance;
+  const name = instance.registeredId ?? instance.id;
   const draining = instance.status === 'draining' || override?.drain;
   const host = instance.address.includes(':') && instance.port ? `[${instance.address}]` : instance.address;
   // The reason of a passing instance is that of an operator, which no output of a check repeats.
@@ -88,23 +89,25 @@ export function instanceCard(card, actions) {
   return h('article', { class: `instance ${instance.status}`, 'aria-busy': String(busy) },
     h('header', {},
       pill(instance.status),
-      h('h2', {}, h('button', {
+      h('h2', {}, !actions ? name : h('button', {
         class: 'plain', 'data-row': true, 'aria-expanded': String(open), onclick: () => actions.toggle(instance),
-      }, instance.registeredId ?? instance.id)),
+      }, name)),
       h('span', { class: 'address' }, instance.port ? `${host}:${instance.port}` : host),
       instance.external && h('span', { class: 'mark', title: 'Registered without an agent of its own' }, 'external'),
-      !instance.imported && h('span', { class: 'buttons' },
+      !actions && h('span', { class: 'mark', title: 'Only its own site can change it' }, `copy from ${instance.site}`),
+      actions && !instance.imported && h('span', { class: 'buttons' },
         h('button', { onclick: () => actions.change(instance) }, 'Weight and tags'),
         h('button', { onclick: () => (draining ? actions.undo : actions.drain)(instance) }, draining ? 'Return to traffic' : 'Drain'))),
     reason && !explained && h(draining ? 'p' : 'pre', { class: draining ? 'summary' : 'reason' }, reason),
-    override && overrideNote(override, () => actions.end(instance)),
+    override && overrideNote(override, actions && (() => actions.end(instance))),
     h('dl', {},
       fact('Traffic', h('strong', {}, percent(instance.share)), instance.noTraffic && h('small', {}, ` because ${instance.noTraffic}`)),
+      instance.site && fact('Site', instance.site),
       fact('Zone', instance.zone || '–'),
       fact('Weight', String(instance.effectiveWeight ?? instance.weight),
         instance.effectiveWeight && h('small', {}, ` instead of ${instance.weight}`)),
       open && instance.registeredId && fact('Label', h('code', {}, instance.id)),
-      !instance.external && !instance.imported && fact('Lease', `${instance.ttl} s `, open && lease && h('code', {}, lease),
+      actions && !instance.external && !instance.imported && fact('Lease', `${instance.ttl} s `, open && lease && h('code', {}, lease),
         open && needsLogin && !lease && h('button', { class: 'link', onclick: login }, 'log in to see its ID')),
       users?.registration && fact('Last defined by', users.registration),
       draining && !override?.drain && users?.drain && fact('Drained by', users.drain),
@@ -112,6 +115,6 @@ export function instanceCard(card, actions) {
       instance.tags.length > 0 && fact('Tags', h('span', { class: 'tags' }, instance.tags.map(tag => h('span', {}, tag)))),
       pairs('Ports', instance.ports ?? {}),
       pairs('Metadata', instance.meta, open ? Infinity : SHOWN_META)),
-    open && details(card, actions),
+    open && Boolean(actions ?? instance.checks?.length) && details(card, actions),
     error && problem(error));
 }

@@ -27,7 +27,7 @@ export function problem(error) {
  * Shows what is overridden, why, by which user and until when.
  *
  * @param {Override} override
- * @param {() => void} end
+ * @param {() => void} [end]
  */
 export function overrideNote({ weight, tags, parts }, end) {
   const texts = { drain: 'drained', weight: `weight ${weight}`, tags: tags?.length ? `tags ${tags.join(', ')}` : 'no tags' };
@@ -42,7 +42,7 @@ export function overrideNote({ weight, tags, parts }, end) {
       h('strong', {}, what.join(' · ')), reason && ` – ${reason}`,
       h('small', {}, [user && `by ${user}`, agent && `at agent ${agent}`, `since ${moment(since)}`, until ? `until ${moment(until)}` : 'no end']
         .filter(Boolean).join(' · '))))),
-    h('button', { onclick: end }, 'End override'));
+    end && h('button', { onclick: end }, 'End override'));
 }
 
 /**

@@ -6,6 +6,7 @@ import { timeline } from './history.js';
 import { instanceCard } from './instance.js';
 import { changeDialog, drainDialog, endDialog, instancePath, problem, undoDialog } from './override.js';
 import { instanceSearch } from './services.js';
+import { failoverPanel } from './sites.js';
 import { drainWarning, endSplitDialog, splitDialog, splitPanel } from './split.js';
 import { STATUSES } from './status.js';
 
@@ -17,9 +18,9 @@ const RELOAD_MS = 500;
 const RETRY_MS = 2_000;
 
 /** Returns what the agent searches of an instance, and its status. */
-function searchedText({ service, id, name, registeredId, address, port, zone, agent, tags, meta, status, external }) {
+function searchedText({ service, id, name, registeredId, address, port, zone, agent, tags, meta, status, external, site }) {
   return [service, id, name, registeredId, `${address}:${port}`, zone, agent.id, ...tags, ...Object.entries(meta).map(pair => pair.join('=')),
-    status, external ? 'external' : ''].join(' ');
+    status, site, external ? 'external' : ''].join(' ');
 }
 
 export function serviceView(shared, name) {
@@ -27,6 +28,7 @@ export function serviceView(shared, name) {
   const summary = h('p', { class: 'summary' });
   const warning = h('div');
   const refusal = h('div');
+  const rule = h('div');
   const split = h('div');
   const body = h('div', { class: 'instances' });
   const rest = h('div', { class: 'rest' });
@@ -36,6 +38,9 @@ export function serviceView(shared, name) {
   const states = new Map();
   let instances;
   let rules;
+  let failover;
+  /** The other sites whose copies are among the instances. */
+  let otherSites = [];
   /** Lease IDs by instance. */
   let leases = new Map();
   let needsLogin = false;
@@ -63,7 +68,8 @@ export function serviceView(shared, name) {
     }
     loading = true;
     try {
-      const [service, agent, stored] = await Promise.all([get(`${path}?all=true`), get('v1/agent'), get(`${path}/split`)]);
+      const [service, agent, stored, ruled] = await Promise.all([
+        get(`${path}?all=true`), get('v1/agent'), get(`${path}/split`), get(`${path}/failover`)]);
       if (service.service !== name && !closed) {
         // The address has the registered name, but keys and events have the label.
         location.replace(`#/services/${service.service}`);
@@ -73,6 +79,8 @@ export function serviceView(shared, name) {
       shared.agent = agent;
       instances = service.instances;
       rules = stored;
+      failover = ruled;
+      otherSites = service.failedOverTo ?? ruled.failedOverTo;
       failure = undefined;
       leases = await readLeases();
     } catch (error) {
@@ -114,17 +122,24 @@ export function serviceView(shared, name) {
     const found = instances
       .filter(instance => hasWords(searchedText(instance), query))
       .sort((a, b) => STATUSES.indexOf(a.status) - STATUSES.indexOf(b.status) || compareNames(a.id, b.id));
-    const number = status => instances.filter(instance => instance.status === status).length;
-    summary.textContent = [`${number('passing')} of ${instances.length} passing`,
-      ...STATUSES.filter(status => status !== 'passing' && number(status)).map(status => `${number(status)} ${status}`)].join(', ');
+    const own = instances.filter(instance => !isCopy(instance));
+    const number = status => own.filter(instance => instance.status === status).length;
+    summary.textContent = [`${number('passing')} of ${own.length} passing`,
+      ...STATUSES.filter(status => status !== 'passing' && number(status)).map(status => `${number(status)} ${status}`),
+      ...(own.length < instances.length ? [`${instances.length - own.length} from other sites`] : [])].join(', ');
     const suspects = number('suspect');
     warning.replaceChildren(...(suspects ? [protection(suspects)] : []),
       ...(failure ? [h('div', { class: 'alert' }, h('p', {}, h('strong', {}, 'The instances may be outdated: '), failure.message))] : []));
+    update(rule, [failover], () => 'failover', failoverPanel);
     update(split, [rules], () => 'split', shown => splitPanel(shown, actions));
-    update(body, found.slice(0, limit).map(describe), card => card.instance.id, card => instanceCard(card, actions));
+    update(body, found.slice(0, limit).map(describe), card => card.instance.id, card => instanceCard(card, isCopy(card.instance) ? undefined : actions));
     rest.replaceChildren(...(found.length
       ? showMore(found.length, limit, () => { limit += PAGE; draw(); })
       : [instances.length ? notice('No instance matches') : notice('No instances', 'The service is not registered. Its history shows what happened.')]));
+  }
+
+  function isCopy({ site }) {
+    return otherSites.includes(site);
   }
 
   /** Collects everything that is shown of an instance. */
@@ -155,7 +170,7 @@ export function serviceView(shared, name) {
 
   const actions = {
     toggle: instance => setState(instance, { open: !describe(instance).open }),
-    drain: instance => drainDialog(instance, drainWarning(instance, instances)).then(load),
+    drain: instance => drainDialog(instance, drainWarning(instance, instances, failover.failover.to)).then(load),
     split: () => splitDialog(shared.nameOf(name), rules, instances).then(load),
     endSplit: () => endSplitDialog(shared.nameOf(name), rules).then(load),
     change: instance => changeDialog(instance).then(load),
@@ -204,7 +219,7 @@ export function serviceView(shared, name) {
       warning,
       refusal,
       h('div', { class: 'columns' },
-        h('div', {}, split, body, rest),
+        h('div', {}, rule, split, body, rest),
         h('aside', {}, h('h2', {}, 'History'), events.element))),
     changed(names) {
       if (names.has(name)) {

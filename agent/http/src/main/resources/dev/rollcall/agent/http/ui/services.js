@@ -19,8 +19,8 @@ const list = { query: '', filter: '', limit: PAGE };
 let matches = { query: '', counts: new Map(), error: undefined };
 
 /** Lower for services that need attention. */
-function rank({ endpoints, statuses }) {
-  return endpoints === 0 ? 0 : statuses.critical || statuses.suspect ? 1 : statuses.warning ? 2 : 3;
+function rank({ endpoints, statuses, failedOverTo }) {
+  return endpoints === 0 ? 0 : statuses.critical || statuses.suspect || failedOverTo ? 1 : statuses.warning ? 2 : 3;
 }
 
 /** Returns the name of a service as it was registered. */
@@ -44,6 +44,7 @@ function serviceRow({ service, matching }) {
     h('th', { scope: 'row' },
       h('a', { href: `#/services/${service.name}`, 'data-row': true }, shownName(service)),
       service.endpoints === 0 && h('small', { class: 'problem' }, 'no endpoints'),
+      service.failedOverTo && h('small', { class: 'problem' }, `fails over to ${service.failedOverTo.join(', ')}`),
       service.rulesProblem && h('small', { class: 'problem' }, 'rules ignored'),
       matching && h('small', {}, `${count(matching, 'instance')} found`)),
     h('td', { class: 'tagged' }, tagList(service)),

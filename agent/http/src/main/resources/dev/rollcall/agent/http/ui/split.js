@@ -94,18 +94,27 @@ export function endSplitDialog(name, { service }) {
     () => request('DELETE', `v1/services/${service}/split`));
 }
 
+/** @param {Instance} instance */
+function isHealthy({ status }) {
+  return ['passing', 'warning', 'suspect'].includes(status);
+}
+
 /**
  * Returns what the drain of the last endpoint causes; an empty text for any other instance.
  *
  * @param {Instance} instance
  * @param {Instance[]} all
+ * @param {string[]} sites those of the rule of failover
  */
-export function drainWarning(instance, all) {
+export function drainWarning(instance, all, sites) {
   const others = all.filter(other => other.id !== instance.id);
   if (!instance.share || others.some(other => other.share)) {
     return '';
   }
-  return others.some(other => ['passing', 'warning', 'suspect'].includes(other.status))
+  if (sites.length > 0 && !others.some(isHealthy)) {
+    return `This is the last endpoint at this site. Without it, requests need an endpoint at ${sites.join(' or ')}.`;
+  }
+  return others.some(isHealthy)
     ? 'This is the last endpoint with a share. Its traffic will go to the instances to which the split gives 0 %.'
     : 'This is the last endpoint of the service. Without it, requests will fail.';
 }

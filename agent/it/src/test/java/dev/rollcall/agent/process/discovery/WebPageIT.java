@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Opens the web page of an agent in a browser. Skipped if Chromium is not installed. */
-@LongTest(seconds = 60)
+@LongTest(seconds = 70)
 class WebPageIT {
     /** Would be bold, and not visible as text, if the page used it as HTML. */
     private static final String MARKUP = "<b>7</b>";
@@ -257,6 +257,46 @@ class WebPageIT {
         }
     }
 
+    @Test
+    void showsLinksFailoversAndCopies(@TempDir Path here, @TempDir Path there) throws Exception {
+        try (DnsAgent east = new DnsAgent(here, Map.of("ROLLCALL_DATACENTER", "east"));
+                DnsAgent west = new DnsAgent(there, Map.of());
+                Browser browser = new Browser()) {
+            int port = east.clientPort();
+            String address = "http://127.0.0.1:" + port;
+            String endpoints = "--endpoints=" + address;
+            Callers callers = new Callers(null);
+            east.put("web", "e1", "127.0.0.1", 80);
+            Await.until(
+                    "the history has begun",
+                    () -> new AgentMonitor(port).get("/v1/history").body().contains("e1"));
+            west.put("web", "w1", "127.0.0.2", 80, MARKUP);
+            callers.ok(port, "site", "add", "west", "--join=127.0.0.1:" + west.clientPort(), endpoints);
+            callers.ok(port, "failover", "web", "--to=west", "--below=2", endpoints);
+
+            browser.open(address);
+            awaitText(browser, "fails over to west");
+            browser.click("//a[.='web']");
+            awaitText(browser, "1 of 1 passing, 1 from other sites");
+            String withButtons =
+                    "return [...document.querySelectorAll('article:has(button) h2')].map(e => e.innerText).join()";
+            assertEquals("e1", browser.run(withButtons));
+
+            browser.click("//nav/a[.='Sites']");
+            awaitText(browser, "This site is east");
+            awaitText(browser, "below 2 endpoints, to west");
+            browser.click("//th/a[.='west']");
+            awaitText(browser, "1 service, read-only");
+            browser.click("//a[.='web']");
+            awaitText(browser, MARKUP);
+            assertEquals("", browser.run(withButtons));
+
+            browser.click("//nav/a[.='History']");
+            awaitText(browser, "the link to west is up");
+            awaitText(browser, "fails over to west");
+        }
+    }
+
     /** Returns the text of the page with the dialog of the first instance, and cancels that. */
     private static String drainDialog(Browser browser) throws Exception {
         browser.click("//button[.='Drain']");
@@ -290,6 +330,14 @@ class WebPageIT {
             voter.start();
             new AgentMonitor(port).awaitReady();
             callers.send(Callers.Who.LOCAL, port, Callers.register("hidden", "h1"));
+            AgentMonitor monitor = new AgentMonitor(port);
+            Await.until(
+                    "the history has begun",
+                    () -> monitor.get("/v1/history").body().contains("hidden"));
+            callers.ok(port, "site", "name", "east", "--endpoints=" + address);
+            Await.until(
+                    "the name is recorded",
+                    () -> monitor.get("/v1/history").body().contains("is named east"));
             callers.addUser(Callers.Who.LOCAL, port, "alice", "READWRITE", "rollcall/instances/web/");
             callers.ok(port, "auth", "init", "--endpoints=" + address, "--directory=" + directory.resolve("passwords"));
             browser.open(address + "/ui");
@@ -306,6 +354,11 @@ class WebPageIT {
             browser.click("//button[.='Drain']");
             submit(browser, "Drain");
             awaitText(browser, "user alice");
+            browser.click("//nav/a[.='History']");
+            Await.until(
+                    "the history is open",
+                    () -> Boolean.TRUE.equals(browser.run("return !!document.querySelector('.narrow li')")));
+            assertFalse(browser.text().contains("is named east"));
             browser.click("//button[.='Log out alice']");
             awaitText(browser, "This agent shows its services to users only");
         }
