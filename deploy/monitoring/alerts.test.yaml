@@ -306,3 +306,38 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 12m
         exp_samples: [{ labels: '{alertname="RollcallSyncProblems"}', value: 1 }]
+
+  - name: a link returns in time, is lost while one agent is cut off, and is removed
+    interval: 1m
+    input_series:
+      - { series: 'rollcall_site_link_up{job="rollcall", instance="n1", site="west"}', values: '1 0 0 1 0x6 stale' }
+      - { series: 'rollcall_site_link_up{job="rollcall", instance="n2", site="west"}', values: '1x15' }
+      - { series: 'rollcall_site_link_up{job="rollcall", instance="n1", site="north"}', values: '1x15' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 2m }
+      - expr: count by (alertname, site) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{ labels: '{alertname="RollcallSiteLinkDown", site="west"}', value: 1 }]
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 12m }
+
+  - name: a site outgrows its limit
+    interval: 1m
+    input_series:
+      - { series: 'rollcall_site_incomplete{job="rollcall", instance="n1", site="west"}', values: '0x5 1x10' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 8m }
+      - expr: count by (alertname, site) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="RollcallSiteIncomplete", site="west"}', value: 1 }]
+
+  - name: one service always fails over, and a second one while a new agent starts
+    interval: 1m
+    input_series:
+      - { series: 'rollcall_failover_services{job="rollcall", instance="n1"}', values: '1x20 2x20 1x5' }
+      - { series: 'rollcall_failover_services{job="rollcall", instance="n2"}', values: '_x25 2x16 1x5' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 23m }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples: [{ labels: '{alertname="RollcallFailoverActive"}', value: 1 }]
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 45m }

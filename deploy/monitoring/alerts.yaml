@@ -77,8 +77,8 @@ groups:
         annotations:
           summary: "The service {{ $labels.service }} has no endpoints."
           description: >-
-            Clients cannot reach it. "rollcall history {{ $labels.service }}" shows when its instances failed, and why. If it
-            was removed on purpose, silence this alert for an hour.
+            Clients cannot reach it, unless it fails over to another site. "rollcall history {{ $labels.service }}" shows when its
+            instances failed, and why. If it was removed on purpose, silence this alert for an hour.
 
       - alert: RollcallProtectionActive
         expr: max by (cluster) (rollcall_protected_services{job="rollcall"}) > 0
@@ -190,3 +190,34 @@ groups:
         annotations:
           summary: "{{ $value }} Services of Kubernetes are not synced as their annotations ask."
           description: The log of the sync and the Events of these Services say what to correct.
+
+      # Each agent exports the state of each link. One that is cut off from its voters keeps the last state, so the majority counts.
+      - alert: RollcallSiteLinkDown
+        expr: avg by (cluster, site) (rollcall_site_link_up{job="rollcall"}) <= 0.5
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "The link to the site {{ $labels.site }} is down."
+          description: >-
+            The copies of its instances may be outdated, and leave after the link's --expire-after. "rollcall site list" shows
+            the reason.
+
+      - alert: RollcallSiteIncomplete
+        expr: max by (cluster, site) (rollcall_site_incomplete{job="rollcall"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Instances of the site {{ $labels.site }} are left out."
+          description: Copy fewer with "rollcall site add --services", or give the agents more memory.
+
+      # Services that run only at another site fail over all the time, so the lowest number of the last day is taken for normal.
+      - alert: RollcallFailoverActive
+        expr: |
+          max by (cluster) (rollcall_failover_services{job="rollcall"})
+            > (min_over_time(max by (cluster) (rollcall_failover_services{job="rollcall"})[1d:5m] offset 10m)
+              or 0 * max by (cluster) (rollcall_failover_services{job="rollcall"}))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} services fail over to another site."
+          description: They have too few local endpoints. "rollcall failover" lists them, and "rollcall history" shows why.

@@ -198,6 +198,7 @@ final class Discovery {
         limits.table(table);
         limits.capacity(table, capacity, role::holdsStore);
         limits.protection(table);
+        limits.sites(table);
         lookups.addAll(List.of(lists.lookup(), consul.lookup()));
         return List.of(
                 lists::mountOn,

@@ -18,10 +18,14 @@ import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Sites;
 import dev.rollcall.registry.table.Targets;
 import dev.rollcall.storage.sqlite.SnapshotCounts;
 import java.util.Locale;
 import java.util.function.BooleanSupplier;
+import java.util.function.DoubleSupplier;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 
 /** Registers metrics for the current use of the limits in {@code docs/limits.md} and each {@code LIMITS.md}. */
 record LimitMetrics(Metrics metrics) {
@@ -106,6 +110,33 @@ record LimitMetrics(Metrics metrics) {
                 .help("Services that lost most of their instances at once, which are kept as suspect.");
         metrics.gauge("rollcall_suspect_instances", () -> table.snapshot().suspects())
                 .help("Instances that lost their registration together and are kept in endpoint lists.");
+    }
+
+    /** Metrics of the other sites. The series of a site end with its link. */
+    void sites(EndpointTable table) {
+        Sites sites = table.sites();
+        bySite("rollcall_site_link_up", table, site -> sites.lagMs(site) == 0 ? 1 : 0)
+                .help("1 while the copies of a site are current, else 0.");
+        bySite("rollcall_site_lag_seconds", table, site -> sites.lagMs(site) / 1e3)
+                .help("Age of the copies of a site; 0 while its link is up.");
+        bySite("rollcall_site_incomplete", table, site -> sites.isIncomplete(site) ? 1 : 0)
+                .help("1 if the importer or this agent leaves out instances of a site at its limit, else 0.");
+        bySite("rollcall_site_bytes", table, sites::heapBytes)
+                .help("Estimated memory of the copies of a site that this agent holds.");
+        bySite("rollcall_site_limit_bytes", table, site -> sites.bytesPerSite())
+                .help("Memory above which copies of a site are left out.");
+        DoubleSupplier failingOver = () -> table.snapshot().withFailover().stream()
+                .filter(view -> !view.failover().isEmpty())
+                .count();
+        metrics.gauge("rollcall_failover_services", failingOver).help("Services whose lists include another site.");
+    }
+
+    private Metrics.Family bySite(String name, EndpointTable table, ToDoubleFunction<String> value) {
+        return metrics.series(
+                name,
+                "site",
+                () -> table.directory().links().keySet().stream()
+                        .collect(Collectors.toMap(site -> site, value::applyAsDouble)));
     }
 
     /** Metrics of the history of instances. */

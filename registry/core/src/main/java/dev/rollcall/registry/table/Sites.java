@@ -102,6 +102,19 @@ public final class Sites {
         return tables.values().stream().mapToLong(EndpointTable::heapBytes).sum();
     }
 
+    public long heapBytes(String site) {
+        EndpointTable table = tables.get(site);
+        return table == null ? 0 : table.heapBytes();
+    }
+
+    /** Whether the importer or this agent leaves out instances of a site at its limit. */
+    public boolean isIncomplete(String site) {
+        LinkState link = link(site);
+        EndpointTable table = tables.get(site);
+        return (link != null && !link.incomplete().isEmpty())
+                || (table != null && table.snapshot().isIncomplete());
+    }
+
     /** Returns the state of a link; null for an unknown site. A link without an importer is lost, whatever the last one wrote. */
     public @Nullable LinkState link(String site) {
         LinkState stored = model.directory().links().get(site);

@@ -10,6 +10,9 @@ import dev.rollcall.agent.process.DnsAgent;
 import dev.rollcall.agent.process.IsolatedNetwork;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.model.LinkState;
+import dev.rollcall.registry.model.SiteCopy;
+import dev.rollcall.registry.model.SiteDirectory;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -110,6 +113,7 @@ class MonitoringIT {
         fillRegistry();
         fires("RollcallRegistryNearlyFull");
         fires("RollcallListsIncomplete");
+        loseSite();
         fires("RollcallAgentsVanished");
 
         publishPods(1);
@@ -127,6 +131,31 @@ class MonitoringIT {
                 rules().map(rule -> rule.getString("name"))
                         .filter(name -> !fired.contains(name))
                         .collect(Collectors.toSet()));
+    }
+
+    /** Writes what the importer of a site that was too large leaves behind when it loses the link. */
+    private void loseSite() throws Exception {
+        LinkState lost =
+                new LinkState(LinkState.Phase.LOST, System.currentTimeMillis() - 60_000, "no route", List.of("web"));
+        JsonObject link = put(SiteDirectory.LINKS + "west", lost.encode().encode());
+        JsonObject copy = put(
+                SiteCopy.prefix("west") + "web/w",
+                DnsAgent.instance("web", "w", "10.9.1.9", 80).encode());
+        network.send("POST", FIRST + "/v3/kv/put", copy.encode());
+        network.send("POST", FIRST + "/v3/kv/put", link.encode());
+        network.send("PUT", FIRST + "/v1/services/web/failover", "{\"to\":[\"west\"],\"force\":true}");
+        fires("RollcallSiteLinkDown");
+        fires("RollcallSiteIncomplete");
+        fires("RollcallFailoverActive");
+        assertFalse(query("rollcall_site_lag_seconds >= 60 and (rollcall_site_bytes > 0) < rollcall_site_limit_bytes")
+                .isEmpty());
+        network.send(
+                "POST",
+                FIRST + "/v3/kv/deleterange",
+                JsonObject.of("key", link.getString("key")).encode());
+        Await.until(
+                "the series end with the link",
+                () -> !network.get(FIRST + "/metrics").contains("site=\"west\""));
     }
 
     /** One sync has left its state behind, and another one does not reach its API server. */
