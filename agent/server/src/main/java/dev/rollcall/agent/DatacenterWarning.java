@@ -23,11 +23,15 @@ record DatacenterWarning(
     private static final Logger log = LoggerFactory.getLogger(DatacenterWarning.class);
     private static final long WAIT_MS = 3_000;
     /** Voters may still be starting. At the last attempt, those that respond decide. */
-    private static final int ATTEMPTS = 3;
+    private static final int ATTEMPTS = 4;
 
     /** A client agent that agrees with its own voter asks no other. */
     void check(int attempt) {
         if (!table.directory().name().isEmpty()) {
+            return;
+        }
+        if (table.isStale()) {
+            vertx.setTimer(WAIT_MS, id -> check(attempt));
             return;
         }
         String given = config.discovery().datacenter();
@@ -37,7 +41,7 @@ record DatacenterWarning(
                 .onComplete(asked -> {
                     String site = SiteDirectory.prevailing(voters.values());
                     if (asked.failed() && attempt < ATTEMPTS) {
-                        vertx.setTimer(WAIT_MS, id -> check(attempt + 1));
+                        vertx.setTimer(WAIT_MS * attempt, id -> check(attempt + 1));
                     } else if (!site.isEmpty() && !site.equals(given)) {
                         String advice = "its services get the traffic of that site, so correct --join or --datacenter";
                         log.warn("this agent has --datacenter {}, but the voters have {}: {}", given, site, advice);
@@ -51,7 +55,10 @@ record DatacenterWarning(
                     .flatMap(row -> new JsonReader((JsonObject) row).texts("clientUrls").stream())
                     .map(url -> ask(url, voters))
                     .toList();
-            return Future.join(asked).mapEmpty();
+            // A member that has just started has not published its URLs yet.
+            return Future.join(asked)
+                    .expecting(all -> voters.size() >= rows.size())
+                    .mapEmpty();
         });
     }
 
