@@ -243,7 +243,7 @@ class ServiceConfigTest {
             value = {
                 "service: []|line 1, column 1: unknown key 'service', known are services; for files of Consul, use --config-dir",
                 "services: {a: 1}|line 1, column 11: services must be a list",
-                "services: [{name: a, port: 1, prot: 2}]|line 1, column 31: unknown key 'prot', known are name, id, address, port, ports, zone, weight, tags, meta, ttl, checks",
+                "services: [{name: a, port: 1, prot: 2}]|line 1, column 31: unknown key 'prot', known are name, id, address, wan-address, port, ports, zone, weight, tags, meta, ttl, checks",
                 "services: [{name: a, port: 1, port: 2}]|line 1, column 31: 'port' is given twice",
                 "services: [{port: 1}]|line 1, column 12: this service has no 'name'",
                 "services: [{name: a}]|line 1, column 12: this service has no 'port'",
