@@ -113,9 +113,9 @@ final class Discovery {
             AgentRole role,
             StatusProbes probes,
             long maxConnections) {
-        this.configured = new ServiceSource.Configured(
-                config.discovery().services(), config.discovery().node());
-        this.protection = config.discovery().protection();
+        AgentConfig.Discovery settings = config.discovery();
+        this.configured = new ServiceSource.Configured(settings.services(), settings.node());
+        this.protection = settings.protection();
         this.dns = dns;
         this.vertx = vertx;
         this.ownAddresses.addAll(ownAddresses);
@@ -163,7 +163,10 @@ final class Discovery {
         long valueBytes = HeapShares.ofThisProcess().consulValueBytes();
         this.consulKeys =
                 new KvRoutes(vertx, gate, users.consul(), table, catalog, checks, agentId, blockingQueries, valueBytes);
-        AgentInfo info = info(config, role, self, members);
+        String host = config.identity().hostName();
+        var zone = settings.dns();
+        AgentInfo info = new AgentInfo(
+                agentId, host, table::directory, role::holdsStore, self, members::get, zone.listen(), zone.domain());
         this.routes = routes(config, role, info, blockingQueries, maxWaiting, new LimitMetrics(metrics));
         xdsMetrics(metrics);
     }
@@ -180,12 +183,9 @@ final class Discovery {
         Registrar registrar = operations.registrar();
         NodeList nodes = operations.nodes();
         var names = dns.serve(table, catalog.names(nodes), gate.readableByDns(vertx));
+        String roleName = config.identity().role().name().toLowerCase(Locale.ROOT);
         AgentView view = new AgentView(
-                info.name(),
-                config.identity().role().name().toLowerCase(Locale.ROOT),
-                role::upstream,
-                role::holdsStore,
-                detailed -> xds == null ? null : xds.describe(detailed));
+                info.name(), roleName, role::upstream, role::holdsStore, all -> xds == null ? null : xds.describe(all));
         DiscoveryRoutes lists = new DiscoveryRoutes(
                 registry, registrar, catalog, names, view, DiscoveryRoutes.Limits.of(maxWaiting), gate);
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader(), gate);
@@ -211,19 +211,14 @@ final class Discovery {
     }
 
     private void xdsMetrics(Metrics metrics) {
-        metrics.gauge("rollcall_xds_streams", "Open xDS streams.", () -> xds == null ? 0 : xds.streams());
-        metrics.gauge(
-                "rollcall_xds_subscription_bytes",
-                "Estimated memory of the subscriptions of xDS clients.",
-                () -> xds == null ? 0 : (double) xds.bytes());
-        metrics.functionCounter(
-                "rollcall_xds_responses_total",
-                "Responses sent on xDS streams.",
-                () -> xds == null ? 0 : (double) xds.responses());
-        metrics.functionCounter(
-                "rollcall_xds_rejections_total",
-                "Responses that an xDS client has rejected (NACKs).",
-                () -> xds == null ? 0 : (double) xds.rejections());
+        metrics.gauge("rollcall_xds_streams", () -> xds == null ? 0 : xds.streams())
+                .help("Open xDS streams.");
+        metrics.gauge("rollcall_xds_subscription_bytes", () -> xds == null ? 0 : (double) xds.bytes())
+                .help("Estimated memory of the subscriptions of xDS clients.");
+        metrics.counter("rollcall_xds_responses_total", () -> xds == null ? 0 : (double) xds.responses())
+                .help("Responses sent on xDS streams.");
+        metrics.counter("rollcall_xds_rejections_total", () -> xds == null ? 0 : (double) xds.rejections())
+                .help("Responses that an xDS client has rejected (NACKs).");
     }
 
     private static Catalog catalog(
@@ -235,32 +230,14 @@ final class Discovery {
         return new Catalog(vertx, table, config.discovery().catalog(), maxInstances, voter);
     }
 
-    private AgentInfo info(AgentConfig config, AgentRole role, Supplier<Nodes.Host> self, MemberList members) {
-        return new AgentInfo(
-                config.identity().agentId(),
-                config.identity().hostName(),
-                registry.table()::directory,
-                role::holdsStore,
-                self,
-                members::get,
-                config.discovery().dns().listen(),
-                config.discovery().dns().domain());
-    }
-
     private static void limitTable(EndpointTable table, AgentConfig config, AgentRole role) {
-        table.withMaxBytes(
-                HeapShares.ofThisProcess().tableBytes(config.identity().role() != ConfiguredRole.CLIENT));
-        OnDemand held = new OnDemand(
-                () -> !role.holdsStore(),
-                config.discovery().holdUsedOnly(),
-                config.discovery().heldServices(),
-                config.storage().dataDir().resolve(USED_SERVICES));
-        String given = config.discovery().datacenter();
-        table.sites()
-                .configure(
-                        given.isEmpty() ? SiteDirectory.DEFAULT_NAME : given,
-                        HeapShares.ofThisProcess().siteBytes(),
-                        held);
+        HeapShares heap = HeapShares.ofThisProcess();
+        AgentConfig.Discovery settings = config.discovery();
+        table.withMaxBytes(heap.tableBytes(config.identity().role() != ConfiguredRole.CLIENT));
+        Path used = config.storage().dataDir().resolve(USED_SERVICES);
+        OnDemand held = new OnDemand(() -> !role.holdsStore(), settings.holdUsedOnly(), settings.heldServices(), used);
+        String site = settings.datacenter().isEmpty() ? SiteDirectory.DEFAULT_NAME : settings.datacenter();
+        table.sites().configure(site, heap.siteBytes(), held);
         if (config.identity().role() != ConfiguredRole.VOTER) {
             table.onDemand(held);
         }
@@ -290,8 +267,7 @@ final class Discovery {
     static List<String> ownAddresses(List<ServiceDefinition> services) {
         return services.stream()
                 .map(ServiceDefinition::address)
-                .filter(address ->
-                        address != null && !HostAddress.isLoopback(address) && HostAddress.isAssigned(address))
+                .filter(host -> host != null && !HostAddress.isLoopback(host) && HostAddress.isAssigned(host))
                 .distinct()
                 .toList();
     }
@@ -375,9 +351,8 @@ final class Discovery {
         Future<?> announced = requests.isEmpty()
                 ? Future.succeededFuture()
                 : handover.announce(Handover.DEFAULT_TIME).onFailure(cause -> log.warn("{}", cause.getMessage()));
-        return announced
-                .transform(done -> Future.join(operations.stop(), registry.stop()))
-                .mapEmpty();
+        return announced.transform(
+                done -> Future.join(operations.stop(), registry.stop()).mapEmpty());
     }
 
     /** Closes what is left after the registry and the history have stopped. */

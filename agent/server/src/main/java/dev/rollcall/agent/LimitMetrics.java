@@ -59,10 +59,11 @@ record LimitMetrics(Metrics metrics) {
     void discovery(DiscoveryRoutes routes, ProbeProblems problems) {
         metrics.gauge("rollcall_event_streams", routes::openStreams).help("Open event streams of services.");
         metrics.gauge("rollcall_instance_lists", routes::openLists).help("Instance lists that are being sent.");
-        metrics.gauge("rollcall_checks_blocked", "Health checks that the agent currently cannot run.", () -> {
+        DoubleSupplier blocked = () -> {
             ProbeProblems.Current current = problems.current();
             return current == null ? 0 : current.checks();
-        });
+        };
+        metrics.gauge("rollcall_checks_blocked", blocked).help("Health checks that the agent currently cannot run.");
         metrics.counter("rollcall_inconclusive_probes_total", problems::inconclusiveProbes)
                 .help("Health checks without a result because of a local problem.");
     }

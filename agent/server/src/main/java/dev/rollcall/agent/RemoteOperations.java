@@ -128,22 +128,16 @@ final class RemoteOperations {
         this.external =
                 new ExternalRegistrar(registrar, definitions, new ExternalNodes(loop, reader, definitions), nodes);
         this.instanceRoutes = new InstanceRoutes(registrar, external, new Rules(registry.table()), gate);
-        metrics.gauge(
-                "rollcall_agents_alive",
-                "Agents that renew their lease; 0 unless this agent records the history.",
-                agents::alive);
-        metrics.gauge(
-                "rollcall_agents_vanished",
-                "Agents that have ended without a shutdown in the last hour; 0 unless this agent records the history.",
-                agents::vanished);
-        metrics.gauge(
-                "rollcall_external_services_unchecked",
-                "Definitions of external services that are invalid or exceed a limit; 0 unless this agent records the history.",
-                checker::leftOut);
-        metrics.gauge(
-                "rollcall_imports_abandoned",
-                "Sources of imported instances whose sync is gone; 0 unless this agent records the history.",
-                imports::count);
+        metrics.gauge("rollcall_agents_alive", agents::alive)
+                .help("Agents that renew their lease; 0 unless this agent records the history.");
+        metrics.gauge("rollcall_agents_vanished", agents::vanished)
+                .help(
+                        "Agents that have ended without a shutdown in the last hour; 0 unless this agent records the history.");
+        metrics.gauge("rollcall_external_services_unchecked", checker::leftOut)
+                .help(
+                        "Definitions of external services that are invalid or exceed a limit; 0 unless this agent records the history.");
+        metrics.gauge("rollcall_imports_abandoned", imports::count)
+                .help("Sources of imported instances whose sync is gone; 0 unless this agent records the history.");
     }
 
     private SiteImporters importers(EventLoopExecutor loop, KeyValue store, EndpointTable table) {
@@ -152,15 +146,11 @@ final class RemoteOperations {
                 ? EndpointTable.withProtection(loop, other, probes)
                 : new EndpointTable(loop.vertx(), other);
         // Each revision takes space in the state file, and in the index on the heap.
-        long bytesPerHour = Math.min(
-                config.limits().member().quotaBackendBytes() / 4,
-                HeapShares.ofThisProcess().heapBytes() / 2);
-        SiteImporters.Options options = new SiteImporters.Options(
-                config.identity().agentId(),
-                this::mayImport,
-                new SiteConnector(loop.vertx())::connect,
-                newTable,
-                bytesPerHour);
+        long quota = config.limits().member().quotaBackendBytes();
+        long bytesPerHour = Math.min(quota / 4, HeapShares.ofThisProcess().heapBytes() / 2);
+        SiteConnector connector = new SiteConnector(loop.vertx());
+        String agent = config.identity().agentId();
+        var options = new SiteImporters.Options(agent, this::mayImport, connector::connect, newTable, bytesPerHour);
         return new SiteImporters(loop, store, table, options);
     }
 

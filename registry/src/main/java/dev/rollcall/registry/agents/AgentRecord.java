@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,12 +86,7 @@ public record AgentRecord(
 
     /** Returns the record without its uses and its node. */
     public JsonObject toJson() {
-        JsonObject json = new JsonObject()
-                .put("id", id)
-                .put("address", address)
-                .put("role", role)
-                .put("zone", zone)
-                .put("version", version)
+        JsonObject json = JsonObject.of("id", id, "address", address, "role", role, "zone", zone, "version", version)
                 .put("started", started == null ? null : started.toString())
                 .put("services", new JsonArray(services))
                 .put("instances", instances);
@@ -117,16 +113,13 @@ public record AgentRecord(
                     text(json, "zone"),
                     text(json, "version"),
                     json.time("started"),
-                    names(json, "services"),
+                    names(json, "services", DnsLabel::isLegal, MAX_NAMES),
                     json.number("instances"),
-                    names(json, "uses"),
+                    names(json, "uses", DnsLabel::isLegal, MAX_NAMES),
                     json.flag("usesMore"),
                     json.has("vanished") ? json.time("vanished") : null,
                     NodeState.decode(json.object("node")),
-                    json.texts("conflicts").stream()
-                            .filter(name -> name.matches("[a-z0-9-]{1,63}/[a-z0-9-]{1,63}"))
-                            .limit(MAX_CONFLICTS)
-                            .toList(),
+                    names(json, "conflicts", name -> name.matches("[a-z0-9-]{1,63}/[a-z0-9-]{1,63}"), MAX_CONFLICTS),
                     json.has("datacenter") ? text(json, "datacenter") : null);
         } catch (InvalidServiceException malformed) {
             return null;
@@ -138,11 +131,8 @@ public record AgentRecord(
         return text.substring(0, Math.min(text.length(), 512));
     }
 
-    private static List<String> names(JsonReader json, String field) {
-        return json.texts(field).stream()
-                .filter(DnsLabel::isLegal)
-                .limit(MAX_NAMES)
-                .toList();
+    private static List<String> names(JsonReader json, String field, Predicate<String> valid, int max) {
+        return json.texts(field).stream().filter(valid).limit(max).toList();
     }
 
     /** Returns the record with other values of what a reader decides, and without its uses and its node. */

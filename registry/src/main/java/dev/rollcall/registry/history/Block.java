@@ -53,20 +53,15 @@ record Block(String service, long sequence, long timeMs, int events) {
 
     /** Parses a key; null if it is not a block's. */
     static @Nullable Block parse(String key) {
-        if (key.length() > MAX_KEY_LENGTH) {
-            return null;
-        }
         int slash = key.lastIndexOf('/');
-        String[] numbers = key.substring(slash + 1).split("-", -1);
-        if (slash < HISTORY.length() || numbers.length != 3) {
+        String[] numbers = key.substring(slash + 1).split("-", 4);
+        if (key.length() > MAX_KEY_LENGTH || slash < HISTORY.length() || numbers.length != 3) {
             return null;
         }
         try {
-            return new Block(
-                    key.substring(HISTORY.length(), slash),
-                    MAX_SEQUENCE - Long.parseLong(numbers[0]),
-                    Long.parseLong(numbers[1]),
-                    Integer.parseInt(numbers[2]));
+            String service = key.substring(HISTORY.length(), slash);
+            long sequence = MAX_SEQUENCE - Long.parseLong(numbers[0]);
+            return new Block(service, sequence, Long.parseLong(numbers[1]), Integer.parseInt(numbers[2]));
         } catch (NumberFormatException foreign) {
             return null;
         }

@@ -11,7 +11,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -100,17 +99,13 @@ public final class EarlierLosses {
         if (!table.snapshot().service(service).endpoints().isEmpty()) {
             return Future.succeededFuture();
         }
-        return isConfirmed(service)
-                .compose(confirmed -> confirmed ? Future.succeededFuture(Map.of()) : lostAfter(service, revision - 1))
+        // This key says that an operator has confirmed that the lost instances are gone.
+        return store.find(InstanceRecord.INSTANCES + service)
+                .compose(key -> key.isPresent() ? Future.succeededFuture(Map.of()) : lostAfter(service, revision - 1))
                 .map(lost -> {
                     table.restoreLosses(service, lost);
                     return null;
                 });
-    }
-
-    /** Whether an operator has confirmed that the lost instances are gone. */
-    private Future<Boolean> isConfirmed(String service) {
-        return store.find(InstanceRecord.INSTANCES + service).map(Optional::isPresent);
     }
 
     /**

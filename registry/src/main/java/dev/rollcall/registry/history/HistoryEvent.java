@@ -57,23 +57,20 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
         JsonReader json = new JsonReader(encoded).require("time", "sequence", "revision", "service", "instance");
         long timeMs = json.longNumber("time");
         EventType type = typeOf(json);
-        return new HistoryEvent(
-                json.longNumber("sequence"),
-                timeMs,
-                json.flag("late"),
-                json.number("count", 1),
-                json.has("until") ? json.longNumber("until") : timeMs,
-                new InstanceChange(
-                        json.longNumber("revision"),
-                        json.text("service"),
-                        json.text("instance"),
-                        json.text("address"),
-                        type,
-                        type.concernsSites() ? Status.PASSING : Status.parse(json.text("status")),
-                        json.text("agent"),
-                        json.text("reason"),
-                        json.text("user"),
-                        json.text("name"),
-                        json.text("registeredId")));
+        long untilMs = json.has("until") ? json.longNumber("until") : timeMs;
+        int count = json.number("count", 1);
+        InstanceChange change = new InstanceChange(
+                json.longNumber("revision"),
+                json.text("service"),
+                json.text("instance"),
+                json.text("address"),
+                type,
+                type.concernsSites() ? Status.PASSING : Status.parse(json.text("status")),
+                json.text("agent"),
+                json.text("reason"),
+                json.text("user"),
+                json.text("name"),
+                json.text("registeredId"));
+        return new HistoryEvent(json.longNumber("sequence"), timeMs, json.flag("late"), count, untilMs, change);
     }
 }

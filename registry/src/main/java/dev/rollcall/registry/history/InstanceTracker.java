@@ -78,9 +78,8 @@ final class InstanceTracker {
         /** Returns why weight or tags were last set; empty if there is no reason. */
         private static String overrideReason(InstanceOverride override) {
             InstanceOverride set = override.change(InstanceOverride.NONE, Set.of(InstanceOverride.Part.DRAIN));
-            return set.isEmpty()
-                    ? ""
-                    : InstanceChange.shortened(PlainText.escape(set.leading().reason()));
+            String reason = set.isEmpty() ? "" : set.leading().reason();
+            return InstanceChange.shortened(PlainText.escape(reason));
         }
 
         InstanceChange change(EventType type, String why, String user) {

@@ -35,11 +35,9 @@ record Position(long revision, int partial, long sequence, int instances) {
         try {
             JsonReader json = new JsonReader(JsonReader.parseObject("it", pair.value()))
                     .require("revision", "partial", "sequence", "instances");
-            return new Position(
-                    json.longNumber("revision"),
-                    json.number("partial"),
-                    json.longNumber("sequence"),
-                    json.number("instances"));
+            long revision = json.longNumber("revision");
+            long sequence = json.longNumber("sequence");
+            return new Position(revision, json.number("partial"), sequence, json.number("instances"));
         } catch (InvalidServiceException foreign) {
             // Overwritten by a client.
             return NONE;

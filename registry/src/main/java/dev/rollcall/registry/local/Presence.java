@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -108,6 +109,7 @@ public final class Presence {
     private AgentRecord record() {
         List<Registration> all = local.registrations().all();
         List<String> uses = table.uses().names();
+        Stream<String> services = all.stream().map(Registration::service).distinct();
         return new AgentRecord(
                 shared.agent().id(),
                 shared.addresses().lastKnown(),
@@ -115,12 +117,7 @@ public final class Presence {
                 self.zone(),
                 self.version(),
                 Instant.ofEpochMilli(shared.agent().epoch()),
-                all.stream()
-                        .map(Registration::service)
-                        .distinct()
-                        .sorted()
-                        .limit(AgentRecord.MAX_NAMES)
-                        .toList(),
+                services.sorted().limit(AgentRecord.MAX_NAMES).toList(),
                 all.size(),
                 uses.stream().limit(AgentRecord.MAX_NAMES).toList(),
                 uses.size() > AgentRecord.MAX_NAMES,
@@ -193,9 +190,8 @@ public final class Presence {
     }
 
     private List<Op> puts(String record, long leaseId) {
-        return List.of(
-                new Put(key, record, 0),
-                new Put(key + AgentRecord.ALIVE, stopped ? AgentRecord.HANDED_OVER : "", leaseId));
+        String state = stopped ? AgentRecord.HANDED_OVER : "";
+        return List.of(new Put(key, record, 0), new Put(key + AgentRecord.ALIVE, state, leaseId));
     }
 
     private void failed(Throwable cause) {

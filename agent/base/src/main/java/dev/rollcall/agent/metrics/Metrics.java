@@ -127,17 +127,9 @@ public final class Metrics {
         return register(family(name, "", "gauge"), labels(labels), value);
     }
 
-    public void gauge(String name, String help, DoubleSupplier value, String... labels) {
-        gauge(name, value, labels).help(help);
-    }
-
     /** Registers a gauge that is 1 while a condition holds, else 0. */
     public Family flag(String name, BooleanSupplier condition, String... labels) {
         return gauge(name, () -> condition.getAsBoolean() ? 1 : 0, labels);
-    }
-
-    public void functionCounter(String name, String help, DoubleSupplier value, String... labels) {
-        counter(name, value, labels).help(help);
     }
 
     /**

@@ -35,7 +35,7 @@ final class ProcessMetrics {
                 .help("CPU time used, user and system.");
         DoubleSupplier open = () -> unix(ProcessMetrics::openFiles);
         DoubleSupplier most = () -> unix(bean -> bean.getMaxFileDescriptorCount());
-        metrics.gauge("process_open_fds", "Open file descriptors.", open);
+        metrics.gauge("process_open_fds", open).help("Open file descriptors.");
         metrics.gauge("process_max_fds", most).help("Maximum number of open file descriptors.");
         metrics.gauge("os_fd_used", open).help("Open file descriptors.");
         metrics.counter("process_network_receive_bytes_total", () -> networkBytes("InOctets"))

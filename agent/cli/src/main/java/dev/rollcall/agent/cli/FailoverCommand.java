@@ -54,11 +54,9 @@ final class FailoverCommand extends RemoteCommand implements Runnable {
         long changes =
                 Stream.of(!sites.isEmpty(), off, reset).filter(chosen -> chosen).count();
         refuseIf(changes > 1, "use only one of --to, --off and --reset");
-        refuseIf(
-                sites.isEmpty()
-                        && Stream.of("--to", "--below", "--return-after", "--tags", "--force")
-                                .anyMatch(given),
-                "name the sites with --to: a new rule replaces the whole old one");
+        Stream<String> ofRule = Stream.of("--to", "--below", "--return-after", "--tags", "--force");
+        boolean incomplete = sites.isEmpty() && ofRule.anyMatch(given);
+        refuseIf(incomplete, "name the sites with --to: a new rule replaces the whole old one");
         refuseIf(service == null ? changes > 0 && !ofAll : ofAll, "give either a service or --default");
 
         Failover rule =
@@ -86,12 +84,10 @@ final class FailoverCommand extends RemoteCommand implements Runnable {
         for (JsonReader one : rules) {
             Failover rule = Failover.decode(one.child("failover"));
             boolean named = !one.text("service").isEmpty();
-            String to = rule.to().isEmpty()
-                    ? "none"
-                    : String.join(",", rule.to()) + (one.flag("default") ? " (default)" : "");
+            String to = String.join(",", rule.to()) + (one.flag("default") ? " (default)" : "");
             table.row(
                     named ? one.text("service") : "(default)",
-                    to,
+                    rule.to().isEmpty() ? "none" : to,
                     rule.below(),
                     rule.returnAfter().toSeconds() + "s",
                     String.join(",", rule.tags()),

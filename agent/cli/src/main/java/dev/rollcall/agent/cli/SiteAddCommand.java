@@ -69,9 +69,8 @@ final class SiteAddCommand extends SiteCommand.Change {
     void change(JsonReader sites) {
         SiteLink link = parse("", this::link);
         String definition = parse("", link::encode);
-        refuseIf(
-                site.equals(sites.text("site")),
-                site + " is this site: choose another name, or rename this one with 'rollcall site name'");
+        boolean isOwn = site.equals(sites.text("site"));
+        refuseIf(isOwn, site + " is this site: choose another name, or rename this one with 'rollcall site name'");
         String previous = get(SiteLink.DEFINITIONS + site);
         if (previous.isEmpty() && sites.children("links").size() >= SiteDirectory.MAX_LINKS) {
             throw new CommandException("a cluster has at most " + SiteDirectory.MAX_LINKS + " links: remove one");
@@ -80,9 +79,8 @@ final class SiteAddCommand extends SiteCommand.Change {
         state = state.isEmpty()
                 ? LinkState.connecting(System.currentTimeMillis()).encode().encode()
                 : state;
-        long revision = execute(set(SiteLink.DEFINITIONS + site, definition), set(SiteDirectory.LINKS + site, state))
-                .getHeader()
-                .getRevision();
+        var stored = execute(set(SiteLink.DEFINITIONS + site, definition), set(SiteDirectory.LINKS + site, state));
+        long revision = stored.getHeader().getRevision();
         JsonReader report = force ? new JsonReader(link.withoutSecrets()) : awaitCopy(revision);
         if (!force && !report.flag("copied")) {
             if (previous.isEmpty()) {
@@ -94,9 +92,8 @@ final class SiteAddCommand extends SiteCommand.Change {
                     report.text("problem") + "; nothing is changed (--force stores the link anyway)");
         }
         execute(set(SiteDirectory.IN_USE_KEY, "true"));
-        printResult(
-                report.source().put("name", site),
-                "the link to " + site + (force ? " is stored: see 'rollcall site list'" : " is up"));
+        String outcome = force ? " is stored: see 'rollcall site list'" : " is up";
+        printResult(report.source().put("name", site), "the link to " + site + outcome);
         LinkProblems.of(site, report).forEach(this::report);
         if ((tokenFile != null || user != null || key != null)
                 && !agentHttp().get("/v1/agent", null).flag("authentication")) {
@@ -117,9 +114,8 @@ final class SiteAddCommand extends SiteCommand.Change {
             secrets.putAll(Map.of("user", user, "password", PasswordFile.read(passwordFile)));
         }
         List<Endpoint> endpoints = tls.parse(join);
-        refuseIf(
-                !tls.paths().isEmpty() && !endpoints.stream().allMatch(Endpoint::tls),
-                "certificates need https in --join");
+        boolean encrypted = endpoints.stream().allMatch(Endpoint::tls);
+        refuseIf(!tls.paths().isEmpty() && !encrypted, "certificates need https in --join");
         List<String> labels = services.stream()
                 .map(name -> Labels.of(Labels.requireName("service", name.strip())))
                 .distinct()

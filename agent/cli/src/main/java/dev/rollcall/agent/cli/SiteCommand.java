@@ -90,11 +90,8 @@ final class SiteCommand {
         /** The importer writes only while the definition is unchanged, so no copy follows this. */
         final void removeLink() {
             RequestOp copies = TxnParts.delete(KeyRange.prefix(ByteString.copyFromUtf8(SiteCopy.prefix(site))));
-            execute(
-                    set(SiteLink.DEFINITIONS + site, ""),
-                    set(SiteDirectory.LINKS + site, ""),
-                    set(SiteLink.REPORTS + site, ""),
-                    copies);
+            RequestOp definition = set(SiteLink.DEFINITIONS + site, "");
+            execute(definition, set(SiteDirectory.LINKS + site, ""), set(SiteLink.REPORTS + site, ""), copies);
         }
     }
 

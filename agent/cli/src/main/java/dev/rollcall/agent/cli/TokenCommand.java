@@ -98,9 +98,8 @@ final class TokenCommand {
             Table table = new Table("ID", "USER", "CREATED", "EXPIRES", "DESCRIPTION");
             for (AccessToken token : tokens) {
                 long expiresMs = token.getExpiresMs();
-                String expires = expiresMs == 0
-                        ? "never"
-                        : expiresMs <= System.currentTimeMillis() ? "expired" : time(expiresMs);
+                String end = expiresMs <= System.currentTimeMillis() ? "expired" : time(expiresMs);
+                String expires = expiresMs == 0 ? "never" : end;
                 table.row(token.getId(), token.getUser(), time(token.getCreatedMs()), expires, token.getDescription());
             }
             List<JsonObject> encoded = tokens.stream().map(TokenCommand::encode).toList();

@@ -39,10 +39,8 @@ public final class Gate {
         this.users = users;
         this.identities = new Identities(vertx, users);
         this.refusals = new Refusals(metrics, System::nanoTime);
-        metrics.gauge(
-                "rollcall_access_callers",
-                "Tokens and certificates whose permissions this agent keeps.",
-                identities::size);
+        metrics.gauge("rollcall_access_callers", identities::size)
+                .help("Tokens and certificates whose permissions this agent keeps.");
     }
 
     /**

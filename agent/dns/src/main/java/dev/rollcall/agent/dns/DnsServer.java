@@ -68,9 +68,10 @@ public final class DnsServer {
         this.service = new DnsService(zone, forwarder, fallback, counts);
         this.connections = new TcpConnections(maxConnections(), metrics);
         metrics.gauge(
-                "rollcall_dns_forwards_pending",
-                "DNS queries for other zones that wait for a name server.",
-                () -> (forwarder == null ? 0 : forwarder.pending()) + (fallback == null ? 0 : fallback.pending()));
+                        "rollcall_dns_forwards_pending",
+                        () -> (forwarder == null ? 0 : forwarder.pending())
+                                + (fallback == null ? 0 : fallback.pending()))
+                .help("DNS queries for other zones that wait for a name server.");
         this.ownAddresses = config.listen().stream()
                 .map(listen -> new InetSocketAddress(listen.host(), listen.port()).getAddress())
                 .filter(address -> address != null && !address.isAnyLocalAddress())

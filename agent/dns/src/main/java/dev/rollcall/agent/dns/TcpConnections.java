@@ -18,7 +18,7 @@ final class TcpConnections {
         this.evicted = metrics.counter(
                 "rollcall_dns_tcp_connections_closed_total",
                 "TCP connections for DNS closed because of a limit or a timeout.");
-        metrics.gauge("rollcall_dns_tcp_connections", "Open TCP connections for DNS.", () -> size);
+        metrics.gauge("rollcall_dns_tcp_connections", () -> size).help("Open TCP connections for DNS.");
     }
 
     /** Adds a connection. If there are too many, closes the one that has been idle the longest. */

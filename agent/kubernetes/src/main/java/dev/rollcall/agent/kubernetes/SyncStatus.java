@@ -24,17 +24,16 @@ final class SyncStatus {
     SyncStatus(Importer importer, Problems problems, String server) {
         this.importer = importer;
         this.server = server;
-        String connected = "1 if the sync has a complete list of that side, and receives its changes.";
-        metrics.gauge("rollcall_sync_connected", connected, () -> hasKubernetes() ? 1 : 0, "side", "kubernetes");
+        metrics.flag("rollcall_sync_connected", this::hasKubernetes, "side", "kubernetes");
+        metrics.flag("rollcall_sync_connected", () -> importer.problem().isEmpty(), "side", "store")
+                .help("1 if the sync has a complete list of that side, and receives its changes.");
+        metrics.flag("rollcall_sync_active", importer::isActive).help("1 if this replica is elected.");
+        metrics.gauge("rollcall_sync_instances", importer::instances)
+                .help("Instances of this Kubernetes cluster in the store.");
         metrics.gauge(
-                "rollcall_sync_connected", connected, () -> importer.problem().isEmpty() ? 1 : 0, "side", "store");
-        metrics.gauge("rollcall_sync_active", "1 if this replica is elected.", () -> importer.isActive() ? 1 : 0);
-        metrics.gauge(
-                "rollcall_sync_instances", "Instances of this Kubernetes cluster in the store.", importer::instances);
-        metrics.gauge(
-                "rollcall_sync_problems",
-                "Services and namespaces that are not synced as they ask; 0 unless this replica is elected.",
-                () -> importer.isActive() ? (double) problems.count() + denied.size() : 0);
+                        "rollcall_sync_problems",
+                        () -> importer.isActive() ? (double) problems.count() + denied.size() : 0)
+                .help("Services and namespaces that are not synced as they ask; 0 unless this replica is elected.");
     }
 
     /** @param problem empty if there is none */

@@ -9,9 +9,7 @@ package dev.rollcall.registry.model;
  */
 public record AgentIdentity(String id, long epoch) {
     public AgentIdentity {
-        if (id.isEmpty() || id.length() > 255) {
-            throw new InvalidServiceException("agent id '" + id + "' must have 1 to 255 characters");
-        }
+        Validation.check(!id.isEmpty() && id.length() <= 255, "agent id '%s' must have 1 to 255 characters", id);
     }
 
     /** Whether this agent may replace a record of {@code other}: the same agent with the same or a lower epoch. */

@@ -90,6 +90,10 @@ final class AttributesJson {
         return text(consul(attributes));
     }
 
+    static ServiceAttributes ofConsul(String text) {
+        return withConsul(ServiceAttributes.NONE, text);
+    }
+
     static ServiceAttributes withConsul(ServiceAttributes attributes, String text) {
         return withConsul(attributes, text.isEmpty() ? new JsonObject() : JsonReader.parseObject("consul", text));
     }
@@ -101,12 +105,11 @@ final class AttributesJson {
         int warning = (int) weights.number("Warning", passing, 0, Integer.MAX_VALUE);
         Object ports = consul.containsKey("namedPorts") ? consul.remove("namedPorts") : consul.getValue("ports");
         String wan = consul.remove("wanAddress") instanceof String given ? SiteCopy.usable(given) : "";
+        String name = consul.remove("name") instanceof String given ? given : "";
         return attributes
                 .withWanAddress(wan.isEmpty() ? taggedWanAddress(consul) : wan)
                 .withPorts(attributes.ports().isEmpty() ? NamedPorts.usable(ports) : attributes.ports())
-                .withNames(
-                        consul.remove("name") instanceof String name ? name : "",
-                        consul.remove("id") instanceof String id ? id : "")
+                .withNames(name, consul.remove("id") instanceof String id ? id : "")
                 .withWeights(consul.remove("weights") == null ? null : new StatusWeights(passing, warning))
                 .withConsulExtension(text(consul));
     }

@@ -162,9 +162,7 @@ public sealed interface CheckAction {
             }
             try {
                 Authority given = Authority.parse(withHost(parts.group(3)));
-                int port = given.port() == Authority.NO_PORT
-                        ? Authority.NO_PORT
-                        : given.requirePort().port();
+                int port = (given.port() == Authority.NO_PORT ? given : given.requirePort()).port();
                 String host = HostPort.requireHost("host", given.host());
                 // The zone of an IPv6 address keeps its encoding.
                 String authority = host.indexOf(':') >= 0 ? parts.group(3) : new Authority(host, port).toString();
@@ -248,9 +246,7 @@ public sealed interface CheckAction {
                 throw new InvalidServiceException("the command of a check is too long: use at most " + MAX_ARGS
                         + " arguments and " + MAX_TEXT + " characters, or a script file");
             }
-            check(
-                    args.stream().noneMatch(arg -> arg.contains("\0")),
-                    "the command of a check contains a NUL character");
+            check(!String.join("", args).contains("\0"), "the command of a check contains a NUL character");
         }
 
         @Override
@@ -282,10 +278,8 @@ public sealed interface CheckAction {
         private static final Duration MAX_TTL = Duration.ofDays(3_650);
 
         public Ttl {
-            if (ttl.compareTo(MIN_TTL) < 0 || ttl.compareTo(MAX_TTL) > 0) {
-                throw new InvalidServiceException(
-                        "check ttl of " + ttl.toMillis() + "ms is out of range: use 1s to 87600h");
-            }
+            boolean inRange = ttl.compareTo(MIN_TTL) >= 0 && ttl.compareTo(MAX_TTL) <= 0;
+            check(inRange, "check ttl of %sms is out of range: use 1s to 87600h", ttl.toMillis());
         }
 
         public Ttl(Duration ttl) {

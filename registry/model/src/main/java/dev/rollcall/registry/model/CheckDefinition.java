@@ -112,24 +112,11 @@ public record CheckDefinition(
             Duration timeout,
             int rise,
             int fall,
-            Status initialStatus,
-            @Nullable Duration deregisterAfter,
-            boolean refusedIsCritical,
+            Status initial,
+            @Nullable Duration deregister,
+            boolean refusalFails,
             int warnAfter) {
-        this(
-                id,
-                name,
-                notes,
-                action,
-                interval,
-                timeout,
-                rise,
-                fall,
-                initialStatus,
-                deregisterAfter,
-                refusedIsCritical,
-                warnAfter,
-                "");
+        this(id, name, notes, action, interval, timeout, rise, fall, initial, deregister, refusalFails, warnAfter, "");
     }
 
     /** Creates a check without a warning after failures. Unless {@code fall} is the default, it counts refusals too. */
@@ -142,21 +129,9 @@ public record CheckDefinition(
             Duration timeout,
             int rise,
             int fall,
-            Status initialStatus,
+            Status initial,
             @Nullable Duration deregisterAfter) {
-        this(
-                id,
-                name,
-                notes,
-                action,
-                interval,
-                timeout,
-                rise,
-                fall,
-                initialStatus,
-                deregisterAfter,
-                fall == DEFAULT_FALL,
-                0);
+        this(id, name, notes, action, interval, timeout, rise, fall, initial, deregisterAfter, fall == DEFAULT_FALL, 0);
     }
 
     /**
@@ -167,17 +142,11 @@ public record CheckDefinition(
      */
     @Deprecated(since = "0.2.0")
     public CheckDefinition(Type type, String target, Duration interval, Duration timeout, int rise, int fall) {
-        this(
-                "",
-                "",
-                "",
-                (type == Type.HTTP ? http(target) : tcp(target)).action,
-                interval,
-                timeout,
-                rise,
-                fall,
-                Status.STARTING,
-                null);
+        this("", "", "", actionOf(type, target), interval, timeout, rise, fall, Status.STARTING, null);
+    }
+
+    private static CheckAction actionOf(Type type, String target) {
+        return type == Type.HTTP ? CheckAction.Http.get(target) : CheckAction.tcp(target, null);
     }
 
     /**

@@ -13,11 +13,11 @@ public final class CheckTags {
 
     /** Returns the instance with exactly those of these tags whose checks pass. */
     public static Instance apply(Instance instance, Predicate<String> passes) {
-        return of(instance).isEmpty()
-                ? instance
-                : instance.toBuilder()
-                        .tags(merged(instance.tags(), of(instance), passes))
-                        .build();
+        if (of(instance).isEmpty()) {
+            return instance;
+        }
+        List<String> tags = merged(instance.tags(), of(instance), passes);
+        return instance.toBuilder().tags(tags).build();
     }
 
     /** Returns the instance as it is while nothing checks it. */
@@ -48,10 +48,8 @@ public final class CheckTags {
     }
 
     static List<String> merged(List<String> tags, List<String> decided, Predicate<String> passes) {
-        return Stream.concat(
-                        tags.stream().filter(tag -> decided.stream().noneMatch(tag::equalsIgnoreCase)),
-                        decided.stream().filter(passes))
-                .toList();
+        Stream<String> others = tags.stream().filter(tag -> decided.stream().noneMatch(tag::equalsIgnoreCase));
+        return Stream.concat(others, decided.stream().filter(passes)).toList();
     }
 
     private static List<String> of(Instance instance) {

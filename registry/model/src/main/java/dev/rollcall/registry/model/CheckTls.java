@@ -15,10 +15,9 @@ public record CheckTls(
     public static final CheckTls DEFAULT = new CheckTls(null, true);
 
     public CheckTls {
-        if (caFile != null && !verify) {
-            throw new InvalidServiceException(
-                    "a CA file and disabled TLS verification contradict each other: remove one of them");
-        }
+        boolean consistent = caFile == null || verify;
+        Validation.check(
+                consistent, "a CA file and disabled TLS verification contradict each other: remove one of them");
         if (serverName != null) {
             serverName = HostPort.requireHost("TLS server name", serverName);
         }

@@ -121,9 +121,8 @@ public final class DefinitionJson {
         }
         CheckTls tls = action.tls();
         if (tls != null) {
-            json.put(
-                    "tls",
-                    JsonObject.of("caFile", tls.caFile(), "verify", tls.verify(), "serverName", tls.serverName()));
+            var options = JsonObject.of("caFile", tls.caFile(), "verify", tls.verify(), "serverName", tls.serverName());
+            json.put("tls", options);
         }
         return json;
     }
@@ -143,14 +142,11 @@ public final class DefinitionJson {
                 Map<String, List<String>> headers = new LinkedHashMap<>();
                 JsonReader given = json.child("headers");
                 given.source().fieldNames().forEach(name -> headers.put(name, given.texts(name)));
-                yield new CheckAction.Http(
-                        json.text("url"),
-                        json.text("method"),
-                        headers,
-                        json.text("body"),
-                        StatusCodes.parse(json.text("status")),
-                        json.flag("followRedirects"),
-                        tls(json));
+                String url = json.text("url");
+                String method = json.text("method");
+                String body = json.text("body");
+                StatusCodes codes = StatusCodes.parse(json.text("status"));
+                yield new CheckAction.Http(url, method, headers, body, codes, json.flag("followRedirects"), tls(json));
             }
             case TCP -> new CheckAction.Tcp(HostPort.parse(json.text("address")), tls(json));
             case GRPC -> new CheckAction.Grpc(HostPort.parse(json.text("address")), json.text("service"), tls(json));

@@ -42,15 +42,11 @@ public record InstanceDetails(
             InstanceOverride override,
             boolean external,
             String node) {
-        this(
-                reason,
-                checks,
-                AttributesJson.withConsul(ServiceAttributes.NONE, consul),
-                agentAddress,
-                users,
-                override,
-                external ? InstanceOrigin.EXTERNAL : InstanceOrigin.AGENT,
-                node);
+        this(reason, checks, AttributesJson.ofConsul(consul), agentAddress, users, override, originOf(external), node);
+    }
+
+    private static InstanceOrigin originOf(boolean external) {
+        return external ? InstanceOrigin.EXTERNAL : InstanceOrigin.AGENT;
     }
 
     /** Creates the details of an instance of an agent, without an override. */

@@ -12,10 +12,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,10 +123,8 @@ public record InstanceOverride(Map<Part, Origin> parts, int weight, List<String>
 
     /** Returns when the next part ends. */
     public Optional<Instant> nextEnd() {
-        return parts.values().stream()
-                .map(Origin::until)
-                .filter(Objects::nonNull)
-                .min(Comparator.naturalOrder());
+        Stream<Instant> ends = parts.values().stream().flatMap(origin -> Stream.ofNullable(origin.until()));
+        return ends.min(Comparator.naturalOrder());
     }
 
     /** Returns the origin of the drain, else that of the last change. There must be a part. */

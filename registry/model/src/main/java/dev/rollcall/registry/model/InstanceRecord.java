@@ -35,9 +35,8 @@ public final class InstanceRecord {
     /** Encodes the complete record. */
     public static JsonObject encode(Instance instance) {
         InstanceDetails details = instance.details();
-        JsonObject agent = new JsonObject()
-                .put("id", instance.agent().id())
-                .put("epoch", instance.agent().epoch());
+        AgentIdentity writer = instance.agent();
+        JsonObject agent = JsonObject.of("id", writer.id(), "epoch", writer.epoch());
         AttributesJson.putText(agent, "address", details.agentAddress());
         JsonObject record = publicView(instance)
                 .put("weight", instance.weight())
@@ -82,11 +81,8 @@ public final class InstanceRecord {
     }
 
     private static JsonObject encodeCheck(CheckSummary check) {
-        JsonObject json = new JsonObject()
-                .put("id", check.id())
-                .put("name", check.name())
-                .put("type", check.type())
-                .put("status", check.status().text());
+        String status = check.status().text();
+        JsonObject json = JsonObject.of("id", check.id(), "name", check.name(), "type", check.type(), "status", status);
         return check.output().isEmpty() ? json : json.put("output", check.output());
     }
 

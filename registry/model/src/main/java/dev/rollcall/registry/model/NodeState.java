@@ -44,9 +44,8 @@ public record NodeState(
     /** A check of a node. Longer texts are truncated. */
     public record Check(String id, String name, String type, Status status, String notes, String output) {
         public Check {
-            if (id.isEmpty() || JsonSize.of(id) > MAX_ID_BYTES) {
-                throw new InvalidServiceException("the id of a check of a node has 1 to " + MAX_ID_BYTES + " bytes");
-            }
+            boolean fits = !id.isEmpty() && JsonSize.of(id) <= MAX_ID_BYTES;
+            check(fits, "the id of a check of a node has 1 to " + MAX_ID_BYTES + " bytes");
             id = id.equals(STORED_AGENT_CHECK) ? AGENT_CHECK : id;
             name = truncated(name, MAX_ID_BYTES);
             type = truncated(type, MAX_ID_BYTES / 8);
@@ -80,10 +79,8 @@ public record NodeState(
         long bytes = pairs.entrySet().stream()
                 .mapToLong(pair -> JsonSize.of(pair.getKey()) + JsonSize.of(pair.getValue()))
                 .sum();
-        if (bytes > MAX_PAIR_BYTES || pairs.containsKey("")) {
-            throw new InvalidServiceException(
-                    what + " cannot contain an empty key, or more than " + MAX_PAIR_BYTES + " bytes");
-        }
+        boolean valid = bytes <= MAX_PAIR_BYTES && !pairs.containsKey("");
+        check(valid, "%s cannot contain an empty key, or more than " + MAX_PAIR_BYTES + " bytes", what);
         return Collections.unmodifiableMap(new TreeMap<>(pairs));
     }
 
@@ -130,12 +127,8 @@ public record NodeState(
                 .put("status", check.status().text())
                 .put("notes", check.notes())
                 .put("output", check.output())));
-        return new JsonObject()
-                .put("id", id)
-                .put("meta", InstanceRecord.json(meta))
-                .put("taggedAddresses", InstanceRecord.json(taggedAddresses))
-                .put("checks", encoded)
-                .encode();
+        JsonObject json = JsonObject.of("id", id, "meta", meta, "taggedAddresses", taggedAddresses, "checks", encoded);
+        return json.encode();
     }
 
     /**

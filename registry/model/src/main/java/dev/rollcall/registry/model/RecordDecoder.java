@@ -2,8 +2,10 @@ package dev.rollcall.registry.model;
 
 import io.vertx.core.json.JsonObject;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,15 +64,11 @@ final class RecordDecoder extends JsonReader {
         InstanceOrigin origin = Boolean.TRUE.equals(read("external"))
                 ? InstanceOrigin.EXTERNAL
                 : Boolean.TRUE.equals(read("imported")) ? InstanceOrigin.IMPORTED : InstanceOrigin.AGENT;
-        return new InstanceDetails(
-                text("reason"),
-                objects("checks", check -> new RecordDecoder(check).check()),
-                attributes,
-                agentAddress,
-                InstanceUsers.of(users.text("registration"), users.text("drain")),
-                addedObject("override").override(),
-                origin,
-                nodeText());
+        String reason = text("reason");
+        List<CheckSummary> checks = objects("checks", check -> new RecordDecoder(check).check());
+        InstanceUsers by = InstanceUsers.of(users.text("registration"), users.text("drain"));
+        InstanceOverride override = addedObject("override").override();
+        return new InstanceDetails(reason, checks, attributes, agentAddress, by, override, origin, nodeText());
     }
 
     private CheckSummary check() {
@@ -91,11 +89,8 @@ final class RecordDecoder extends JsonReader {
     }
 
     NodeState node() {
-        return new NodeState(
-                text("id"),
-                textMap("meta"),
-                textMap("taggedAddresses"),
-                objects("checks", check -> new RecordDecoder(check).nodeCheck()));
+        Function<JsonObject, NodeState.Check> check = json -> new RecordDecoder(json).nodeCheck();
+        return new NodeState(text("id"), textMap("meta"), textMap("taggedAddresses"), objects("checks", check));
     }
 
     private NodeState.Check nodeCheck() {

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.model;
 
+import static dev.rollcall.registry.model.AttributesJson.ofConsul;
 import static dev.rollcall.registry.model.Validation.check;
 
 import dev.rollcall.net.text.Labels;
@@ -73,18 +74,15 @@ public record ServiceDefinition(
                 AttributesJson.withCheckedWanAddress(attributes.ofService(name).withCheckTags(decided));
         ServiceLimits.require(zone, weight, CheckTags.merged(tags, decided, any -> true), meta, attributes);
         for (String tag : decided) {
-            if (tags.stream().anyMatch(tag::equalsIgnoreCase)) {
-                throw new InvalidServiceException("a check decides the tag '" + tag + "': remove it from the tags");
-            }
+            boolean free = tags.stream().noneMatch(tag::equalsIgnoreCase);
+            check(free, "a check decides the tag '%s': remove it from the tags", tag);
         }
         check(!tags.contains(""), "a tag must not be empty");
         tags = List.copyOf(tags);
         check(!meta.containsKey(""), "a metadata key must not be empty");
         meta = SmallMap.copyOf(meta);
-        if (ttlSeconds < MIN_TTL_SECONDS || ttlSeconds > MAX_TTL_SECONDS) {
-            throw new InvalidServiceException(
-                    "ttl of " + ttlSeconds + "s is out of range: use whole seconds from 2s to 24h");
-        }
+        boolean inRange = ttlSeconds >= MIN_TTL_SECONDS && ttlSeconds <= MAX_TTL_SECONDS;
+        check(inRange, "ttl of %ss is out of range: use whole seconds from 2s to 24h", ttlSeconds);
         ServiceLimits.requireChecks(checks);
         checks = List.copyOf(checks);
         requireDistinctIds(name, checks);
@@ -125,19 +123,7 @@ public record ServiceDefinition(
             List<CheckDefinition> checks,
             boolean portCheck,
             String consul) {
-        this(
-                name,
-                id,
-                address,
-                port,
-                zone,
-                weight,
-                tags,
-                meta,
-                ttlSeconds,
-                checks,
-                portCheck,
-                AttributesJson.withConsul(ServiceAttributes.NONE, consul));
+        this(name, id, address, port, zone, weight, tags, meta, ttlSeconds, checks, portCheck, ofConsul(consul));
     }
 
     /** Like {@link #named}, for a name that need not be a DNS label, such as {@code Order_Service}. Keys use a derived label. */
@@ -160,17 +146,11 @@ public record ServiceDefinition(
 
     /** Returns a builder with the values of this definition. */
     public Builder toBuilder() {
-        Builder copy = new Builder(name)
-                .id(id)
-                .address(address)
-                .port(port)
-                .zone(zone)
-                .weight(weight)
-                .checks(checks);
+        Builder copy = named(name).id(id).address(address).port(port);
+        copy.zone(zone).weight(weight).checks(checks).portCheck(portCheck);
         copy.tags.addAll(tags);
         copy.meta.putAll(meta);
         copy.ttlSeconds = ttlSeconds;
-        copy.portCheck = portCheck;
         copy.attributes = attributes;
         return copy;
     }

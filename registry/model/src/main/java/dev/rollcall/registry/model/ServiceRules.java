@@ -38,9 +38,8 @@ public record ServiceRules(Split split, @Nullable Failover failover, String user
     /** Reads a stored value. Any client can write it, so an invalid one gives rules without effect, and with a {@link #problem}. */
     public static ServiceRules decode(String value) {
         try {
-            if (value.length() > MAX_CHARACTERS) {
-                throw new InvalidServiceException("the record has more than " + MAX_CHARACTERS + " characters");
-            }
+            Validation.check(
+                    value.length() <= MAX_CHARACTERS, "the record has more than %s characters", MAX_CHARACTERS);
             JsonReader json = new JsonReader(JsonReader.parseObject("the record", value)).require("split");
             Failover failover = json.has("failover") ? Failover.decode(json.child("failover")) : null;
             return new ServiceRules(Split.decode(json.object("split")), failover, json.text("user"), "");
@@ -81,8 +80,7 @@ public record ServiceRules(Split split, @Nullable Failover failover, String user
         if (failover != null) {
             parts += 1L + failover.to().size() + failover.tags().size();
         }
-        return OBJECT_BYTES
-                + PART_BYTES * parts
-                + Footprint.of(split.toString(), Objects.toString(failover, ""), user, problem);
+        long texts = Footprint.of(split.toString(), Objects.toString(failover, ""), user, problem);
+        return OBJECT_BYTES + PART_BYTES * parts + texts;
     }
 }

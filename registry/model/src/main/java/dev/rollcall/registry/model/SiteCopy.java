@@ -61,10 +61,8 @@ public final class SiteCopy {
     /** No record can have the status of a suspect, so a last field marks it. */
     public static String encode(Instance instance) {
         JsonObject json = InstanceRecord.encode(instance);
-        return (instance.status() == Status.SUSPECT
-                        ? json.put("status", "passing").put("suspect", true)
-                        : json)
-                .encode();
+        boolean suspect = instance.status() == Status.SUSPECT;
+        return (suspect ? json.put("status", "passing").put("suspect", true) : json).encode();
     }
 
     /** Completes the decoded record of a copy. Its site comes from its key, never from its value. */

@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apiguardian.api.API;
@@ -55,10 +54,8 @@ public record SiteDirectory(
     /** Returns the most frequent datacenter; empty for none. In a tie, the default loses. */
     public static String prevailing(Collection<String> datacenters) {
         Comparator<String> byCount = Comparator.comparing(one -> Collections.frequency(datacenters, one));
-        return new TreeSet<>(datacenters)
-                .stream()
-                        .max(byCount.thenComparing(one -> !one.equals(DEFAULT_NAME)))
-                        .orElse("");
+        Comparator<String> order = byCount.thenComparing(one -> !one.equals(DEFAULT_NAME));
+        return datacenters.stream().distinct().sorted().max(order).orElse("");
     }
 
     /** Returns its argument if a site can have this name, or throws {@link InvalidServiceException}. */

@@ -31,9 +31,8 @@ public record Split(Map<String, Integer> percents) {
         check(percents.size() <= MAX_PARTS, "the split has %s tags: use at most " + MAX_PARTS, percents.size());
         Set<String> seen = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         percents.forEach((tag, percent) -> {
-            if (tag.isEmpty() || tag.length() > MAX_TAG_LENGTH) {
-                throw new InvalidServiceException("a tag in a split has 1 to " + MAX_TAG_LENGTH + " characters");
-            }
+            boolean fits = !tag.isEmpty() && tag.length() <= MAX_TAG_LENGTH;
+            check(fits, "a tag in a split has 1 to " + MAX_TAG_LENGTH + " characters");
             if (percent < 0 || percent > 100) {
                 throw new InvalidServiceException(
                         "the share of " + Json.encode(tag) + " is " + percent + " %: use 0 to 100");

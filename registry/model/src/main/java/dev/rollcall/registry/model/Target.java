@@ -49,10 +49,8 @@ public record Target(
     private static final Pattern SUBSET_FIELD = Pattern.compile("(?i)tag|meta|zone");
 
     public Target {
-        if (tags.size() + zones.size() + meta.size() > MAX_CONDITIONS) {
-            throw new InvalidServiceException(
-                    "too many conditions: select by at most " + MAX_CONDITIONS + " tags, zones and metadata");
-        }
+        boolean few = tags.size() + zones.size() + meta.size() <= MAX_CONDITIONS;
+        check(few, "too many conditions: select by at most " + MAX_CONDITIONS + " tags, zones and metadata");
         tags = List.copyOf(tags);
         zones = List.copyOf(zones);
         meta = List.copyOf(meta);

@@ -50,14 +50,13 @@ final class Traffic {
         double total = Math.min(Math.max(SPLIT_TOTAL, 100 / range.getMin()), ServiceLimits.MAX_WEIGHT / range.getMax());
         List<Instance> weighted = new ArrayList<>(shares.length);
         for (int i = 0; i < shares.length; i++) {
-            InstanceDetails details = endpoints.get(i).details();
+            Instance endpoint = endpoints.get(i);
+            InstanceDetails details = endpoint.details();
             if (details.attributes().weights() != null) {
                 details = details.withAttributes(details.attributes().withWeights(null));
             }
-            weighted.add(endpoints.get(i).toBuilder()
-                    .weight((int) Math.max(1, Math.round(shares[i] * total)))
-                    .details(details)
-                    .build());
+            int weight = (int) Math.max(1, Math.round(shares[i] * total));
+            weighted.add(endpoint.toBuilder().weight(weight).details(details).build());
         }
         return List.copyOf(weighted);
     }

@@ -23,8 +23,12 @@ final class AddressChecks {
             return CheckOutcome.skipped("addresses", "no agent lists the members");
         }
         List<Finding> findings = new ArrayList<>();
+        List<String> local = new ArrayList<>();
         for (ListedMember member : report.members()) {
             for (String url : member.urls()) {
+                if (HostAddress.isLoopback(host(url))) {
+                    local.add(url + " of " + member.label());
+                }
                 String problem = problem(report, url);
                 if (problem != null) {
                     findings.add(new Finding(
@@ -32,17 +36,9 @@ final class AddressChecks {
                 }
             }
         }
-        List<String> local = report.members().stream()
-                .flatMap(member -> member.urls().stream()
-                        .filter(url -> HostAddress.isLoopback(host(url)))
-                        .map(url -> url + " of " + member.label()))
-                .toList();
-        return CheckOutcome.of(
-                "addresses",
-                local.isEmpty()
-                        ? "other machines can use the URLs of all members"
-                        : "other machines cannot use " + Diagnosis.names(local.stream()),
-                findings);
+        String summary =
+                local.isEmpty() ? "can use the URLs of all members" : "cannot use " + Diagnosis.names(local.stream());
+        return CheckOutcome.of("addresses", "other machines " + summary, findings);
     }
 
     /** Returns why other machines cannot use an address; null if they can. */
@@ -107,16 +103,14 @@ final class AddressChecks {
         Map<String, String> clients = failures(report, member.clientUrls());
         Map<String, String> peers = failures(report, member.peerUrls());
         if (clients.size() + peers.size() == member.urls().size() && !member.responds() && connected != 1) {
+            String reasons = Diagnosis.names(Stream.concat(clients.entrySet().stream(), peers.entrySet().stream())
+                    .map(url -> url.getKey() + " (" + url.getValue() + ")"));
+            String replace = "; if its disk is lost, replace it with 'rollcall member remove " + member.label()
+                    + "' and 'rollcall member add'";
             return List.of(new Finding(
-                    member.label() + " is down: "
-                            + Diagnosis.names(Stream.of(clients, peers)
-                                    .flatMap(urls -> urls.entrySet().stream())
-                                    .map(url -> url.getKey() + " (" + url.getValue() + ")")),
+                    member.label() + " is down: " + reasons,
                     "start its agent, or open its ports in the firewall"
-                            + (report.leader().isEmpty()
-                                    ? ""
-                                    : "; if its disk is lost, replace it with 'rollcall member remove " + member.label()
-                                            + "' and 'rollcall member add'")));
+                            + (report.leader().isEmpty() ? "" : replace)));
         }
         List<Finding> findings = new ArrayList<>();
         clients.forEach((url, reason) -> findings.add(new Finding(
@@ -136,8 +130,10 @@ final class AddressChecks {
                             + ", and what 'Peers' warns of in both logs"));
         }
         for (String url : member.clientUrls()) {
-            String other = otherMember(report, member, url);
-            if (other != null) {
+            AgentReport agent = report.reports().get(Endpoint.parse(url));
+            String id = agent == null ? "" : agent.memberId();
+            if (!id.isEmpty() && !id.equals(member.id())) {
+                String other = report.name(id, "a member of another cluster");
                 findings.add(new Finding(
                         member.label() + " advertises " + url + ", where " + other + " responds",
                         "give each member --advertise-client-urls of its own"));
@@ -173,13 +169,5 @@ final class AddressChecks {
             }
         }
         return failures;
-    }
-
-    private static @Nullable String otherMember(ClusterReport report, ListedMember member, String url) {
-        AgentReport agent = report.reports().get(Endpoint.parse(url));
-        if (agent == null || agent.memberId().isEmpty() || agent.memberId().equals(member.id())) {
-            return null;
-        }
-        return report.name(agent.memberId(), "a member of another cluster");
     }
 }

@@ -24,22 +24,16 @@ final class AgentChecks {
 
     static CheckOutcome agents(ClusterReport report) {
         List<Finding> findings = new ArrayList<>();
-        Set<String> ofMembers = report.members().stream()
-                .flatMap(member -> member.clientUrls().stream())
-                .collect(Collectors.toSet());
         for (Endpoint endpoint : report.given()) {
             AgentReport agent = report.reports().get(endpoint);
             // The check of the ports reports a member, but runs only if some agent responds.
-            boolean reported = ofMembers.contains(AgentReport.url(endpoint))
-                    && !report.agents().isEmpty();
+            List<String> members = report.labels(member -> member.clientUrls().contains(AgentReport.url(endpoint)));
+            boolean reported = !members.isEmpty() && !report.agents().isEmpty();
             if (agent != null && !agent.responds() && !reported) {
                 findings.add(noAgent(endpoint.toString(), agent));
             }
         }
-        List<String> down = report.members().stream()
-                .filter(member -> member.started() && report.isDown(member))
-                .map(ListedMember::label)
-                .toList();
+        List<String> down = report.labels(member -> member.started() && report.isDown(member));
         if (!down.isEmpty()) {
             findings.add(new Finding(
                     Diagnosis.names(down.stream()) + (down.size() == 1 ? " does" : " do") + " not respond",
@@ -76,10 +70,8 @@ final class AgentChecks {
     static Finding noAgent(String name, AgentReport report) {
         AgentReport.Failure failure = report.failure();
         if (failure == null) {
-            return new Finding(
-                    name + " is not an agent of Rollcall"
-                            + (report.version().isEmpty() ? "" : ", but " + report.version()),
-                    "name agents with --endpoints");
+            String actual = report.version().isEmpty() ? "" : ", but " + report.version();
+            return new Finding(name + " is not an agent of Rollcall" + actual, "name agents with --endpoints");
         }
         String action = switch (failure.cause()) {
             case TLS -> "give the certificates with --cacert, --cert and --key";
@@ -123,23 +115,18 @@ final class AgentChecks {
         long ofEtcd = versions.keySet().stream()
                 .filter(version -> version.startsWith(AgentReport.ETCD))
                 .count();
-        return CheckOutcome.of(
-                "versions",
-                String.join(", ", versions.keySet()),
-                ofEtcd <= 1 && versions.size() - ofEtcd <= 1
-                        ? List.of()
-                        : List.of(new Finding(
-                                String.join(", ", each),
-                                "finish the upgrade: new functions are not used before all members have them; 'rollcall"
-                                        + " doctor --upgrading' tells when the next agent may be stopped")));
+        boolean mixed = ofEtcd > 1 || versions.size() - ofEtcd > 1;
+        String action = "finish the upgrade: new functions are not used before all members have them; 'rollcall"
+                + " doctor --upgrading' tells when the next agent may be stopped";
+        List<Finding> findings = mixed ? List.of(new Finding(String.join(", ", each), action)) : List.of();
+        return CheckOutcome.of("versions", String.join(", ", versions.keySet()), findings);
     }
 
     static CheckOutcome clocks(ClusterReport report) {
         Map<String, ClockOffset> clocks = new LinkedHashMap<>();
         report.agents().forEach((name, agent) -> {
-            ClockOffset clock = agent.clock();
-            if (clock != null) {
-                clocks.put(name, clock);
+            if (agent.clock() != null) {
+                clocks.put(name, agent.clock());
             }
         });
         if (clocks.isEmpty()) {

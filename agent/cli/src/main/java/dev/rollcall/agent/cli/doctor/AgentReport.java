@@ -6,7 +6,6 @@ import dev.rollcall.storage.api.EtcdError;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,14 +28,6 @@ record AgentReport(
         List<CheckOutcome.Finding> refusals,
         List<JsonReader> warnings,
         @Nullable JsonReader xds) {
-    AgentReport(
-            @Nullable Failure failure,
-            @Nullable Unready unready,
-            String version,
-            MetricSamples metrics,
-            @Nullable ClockOffset clock) {
-        this(failure, unready, version, metrics, clock, List.of(), List.of(), null);
-    }
 
     static final String ETCD = "etcd ";
 
@@ -60,25 +51,20 @@ record AgentReport(
         static Unready parse(String line) {
             Matcher recovery = RECOVERY.matcher(line);
             if (recovery.find()) {
-                return new Unready(
-                        recovery.replaceFirst("it is starting"),
-                        true,
-                        "wait until it has read its data; its log shows the progress");
+                String action = "wait until it has read its data; its log shows the progress";
+                return new Unready(recovery.replaceFirst("it is starting"), true, action);
             }
-            boolean refused = Stream.of(EtcdError.USER_EMPTY, EtcdError.PERMISSION_DENIED)
-                    .map(EtcdError::text)
-                    .anyMatch(line::contains);
-            return new Unready(
-                    line.replaceFirst("^\\[.]\\w+ failed: ", ""),
-                    false,
-                    refused
+            String action =
+                    line.contains(EtcdError.USER_EMPTY.text()) || line.contains(EtcdError.PERMISSION_DENIED.text())
                             ? "authentication is enabled: start it with --agent-user and --agent-password-file"
-                            : "its log says why; check that its machine reaches the members");
+                            : "its log says why; check that its machine reaches the members";
+            return new Unready(line.replaceFirst("^\\[.]\\w+ failed: ", ""), false, action);
         }
     }
 
     static AgentReport unreachable(Cause cause, String reason) {
-        return new AgentReport(new Failure(cause, reason), null, "", MetricSamples.NONE, null);
+        return new AgentReport(
+                new Failure(cause, reason), null, "", MetricSamples.NONE, null, List.of(), List.of(), null);
     }
 
     /** The URL of an agent, as members advertise it. */

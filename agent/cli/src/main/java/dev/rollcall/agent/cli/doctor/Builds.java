@@ -18,9 +18,9 @@ public final class Builds {
     /** Returns the build of an agent; empty if it does not respond over HTTP or is not an agent of Rollcall. */
     public static String of(AgentApi api, Endpoint endpoint) {
         try {
-            String name = name(
-                    api.get(endpoint, "/version"),
-                    MetricSamples.parse(api.get(endpoint, "/metrics").body()));
+            HttpResult version = api.get(endpoint, "/version");
+            HttpResult metrics = api.get(endpoint, "/metrics");
+            String name = name(version, MetricSamples.parse(metrics.body()));
             return name.startsWith(AgentReport.ETCD) ? "" : name;
         } catch (IOException e) {
             return "";
@@ -33,9 +33,8 @@ public final class Builds {
         // A client agent has no versions while the store refuses its user.
         Map<String, Double> built = metrics.byLabel("rollcall_build_info", "version");
         if (!response.ok() && built.size() == 1) {
-            return built.keySet().iterator().next() + " (commit "
-                    + String.join(
-                            "", metrics.byLabel("rollcall_build_info", "commit").keySet()) + ")";
+            Map<String, Double> commits = metrics.byLabel("rollcall_build_info", "commit");
+            return built.keySet().iterator().next() + " (commit " + String.join("", commits.keySet()) + ")";
         }
         if (!(versions.getValue("rollcall") instanceof String version)) {
             return versions.getValue("etcdserver") instanceof String etcd ? AgentReport.ETCD + etcd : "";
@@ -44,9 +43,8 @@ public final class Builds {
             return version + " (commit " + commit + ")";
         }
         // Two releases report 0.1.0 and no commit. Their versions of etcd do not tell them apart, because a client
-        // agent
-        // reports that of its member. Both have the first of these metrics in every role, and only 7571685 has the
-        // second.
+        // agent reports that of its member. Both have the first of these metrics in every role, and only 7571685 has
+        // the second.
         if (version.equals("0.1.0") && metrics.has("rollcall_calls_open")) {
             return metrics.has("rollcall_log_lines_dropped_total") ? SECOND_RELEASE : FIRST_RELEASE;
         }

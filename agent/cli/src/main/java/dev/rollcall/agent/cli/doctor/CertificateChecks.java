@@ -33,25 +33,20 @@ final class CertificateChecks {
             }
         }
         // The agents also have certificates for connections, which they do not show to clients.
-        report.agents()
-                .forEach((name, agent) -> agent.metrics()
-                        .byLabel("rollcall_certificate_expires_soon", "use")
-                        .forEach((use, soon) -> {
-                            double days = agent.metrics()
-                                    .byLabel("rollcall_certificate_expiry_days", "use")
-                                    .getOrDefault(use, 0.0);
-                            if (soon > 0) {
-                                Instant end = report.time().plusSeconds(Math.round(days * 86_400));
-                                add(problems, expiry(end, report.time()), name + " (" + use + ")");
-                            }
-                        }));
+        report.agents().forEach((name, agent) -> {
+            Map<String, Double> days = agent.metrics().byLabel("rollcall_certificate_expiry_days", "use");
+            agent.metrics().byLabel("rollcall_certificate_expires_soon", "use").forEach((use, soon) -> {
+                if (soon > 0) {
+                    Instant end = report.time().plusSeconds(Math.round(days.getOrDefault(use, 0.0) * 86_400));
+                    add(problems, expiry(end, report.time()), name + " (" + use + ")");
+                }
+            });
+        });
         List<Finding> findings = new ArrayList<>();
         problems.forEach((problem, places) -> findings.add(new Finding(
                 "certificate " + problem.text() + ": " + Diagnosis.names(places.stream()), problem.action())));
-        return CheckOutcome.of(
-                "certificates",
-                firstEnd.equals(Instant.MAX) ? "TLS is not used" : "valid until " + day(firstEnd),
-                findings);
+        String summary = firstEnd.equals(Instant.MAX) ? "TLS is not used" : "valid until " + day(firstEnd);
+        return CheckOutcome.of("certificates", summary, findings);
     }
 
     private static void add(Map<Problem, List<String>> problems, @Nullable Problem problem, String place) {

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,11 +63,12 @@ record ClusterReport(
 
     /** Returns the name of a member for the user, or the other text if no member has this ID. */
     String name(String memberId, String unknown) {
-        return members.stream()
-                .filter(member -> member.id().equals(memberId))
-                .map(ListedMember::label)
-                .findFirst()
-                .orElse(unknown);
+        List<String> found = labels(member -> member.id().equals(memberId));
+        return found.isEmpty() ? unknown : found.get(0);
+    }
+
+    List<String> labels(Predicate<ListedMember> which) {
+        return members.stream().filter(which).map(ListedMember::label).toList();
     }
 
     /** The report of a member; null if it does not respond to this machine. */

@@ -105,11 +105,7 @@ final class Collector {
         Map<String, JsonReader> unknown = agents.stream()
                 .filter(agent -> !agent.has("datacenter") && !agent.text("role").equals("client"))
                 .collect(Collectors.toMap(agent -> agent.text("id"), agent -> agent, (first, namesake) -> first));
-        List<Endpoint> urls = members.stream()
-                .filter(member -> member.responds() && unknown.containsKey(member.label()))
-                .flatMap(member -> member.clientUrls().stream())
-                .map(Endpoint::parse)
-                .toList();
+        List<Endpoint> urls = responding(members.stream().filter(member -> unknown.containsKey(member.label())));
         for (JsonReader self : forEach(urls, this::withDatacenter).values()) {
             JsonReader agent = unknown.get(self.text("id"));
             if (agent != null) {
@@ -139,16 +135,17 @@ final class Collector {
         if (ListedMember.haveDetails(list)) {
             return list;
         }
-        List<Endpoint> responding = list.stream()
-                .filter(ListedMember::responds)
-                .flatMap(member -> member.clientUrls().stream())
-                .map(Endpoint::parse)
-                .toList();
         // Another cluster may respond at a loopback URL.
-        return forEach(responding, this::members).values().stream()
+        return forEach(responding(list.stream()), this::members).values().stream()
                 .filter(other -> ListedMember.haveDetails(other) && ids(other).equals(ids(list)))
                 .max(MOST_INFORMATIVE)
                 .orElse(list);
+    }
+
+    private static List<Endpoint> responding(Stream<ListedMember> members) {
+        return members.filter(ListedMember::responds)
+                .flatMap(member -> member.clientUrls().stream().map(Endpoint::parse))
+                .toList();
     }
 
     private static Set<String> ids(List<ListedMember> list) {
@@ -221,11 +218,10 @@ final class Collector {
     /** The first response with an array of this name, or an empty object. */
     private JsonReader get(List<Endpoint> endpoints, String path, String key) {
         for (Endpoint endpoint : endpoints) {
-            if (failures.containsKey(endpoint)) {
-                continue;
-            }
             try {
-                return api.getList(endpoint, path, key);
+                if (!failures.containsKey(endpoint)) {
+                    return api.getList(endpoint, path, key);
+                }
             } catch (IOException e) {
                 // Try the next agent.
             }
@@ -234,29 +230,23 @@ final class Collector {
     }
 
     private AgentReport report(Endpoint endpoint, boolean leader) {
+        IOException failure = failures.get(endpoint);
+        if (failure != null) {
+            return unreachable(endpoint, failure);
+        }
         try {
-            IOException failure = failures.get(endpoint);
-            if (failure != null) {
-                throw failure;
-            }
             long requestedMs = System.currentTimeMillis();
             HttpResult metrics = api.get(endpoint, "/metrics");
-            ClockOffset clock = metrics.dateMs() == 0
-                    ? null
-                    : ClockOffset.of(metrics.dateMs(), requestedMs, System.currentTimeMillis());
+            long dateMs = metrics.dateMs();
+            ClockOffset clock = dateMs == 0 ? null : ClockOffset.of(dateMs, requestedMs, System.currentTimeMillis());
             MetricSamples samples = metrics.ok() ? MetricSamples.parse(metrics.body()) : MetricSamples.NONE;
             AgentReport.Unready unready = unready(endpoint, leader);
             HttpResult self = api.get(endpoint, "/v1/agent");
             JsonReader agent = self.json();
-            return new AgentReport(
-                    null,
-                    unready == null && leader ? withoutServices(endpoint, samples) : unready,
-                    Builds.name(api.get(endpoint, "/version"), samples),
-                    samples,
-                    clock,
-                    refusals(self),
-                    agent.children("warnings"),
-                    agent.has("xds") ? agent.child("xds") : null);
+            AgentReport.Unready why = unready == null && leader ? withoutServices(endpoint, samples) : unready;
+            String version = Builds.name(api.get(endpoint, "/version"), samples);
+            JsonReader xds = agent.has("xds") ? agent.child("xds") : null;
+            return new AgentReport(null, why, version, samples, clock, refusals(self), agent.children("warnings"), xds);
         } catch (InvalidServiceException otherProgram) {
             return identify(api, endpoint);
         } catch (IOException e) {
@@ -268,7 +258,7 @@ final class Collector {
     static AgentReport identify(AgentApi api, Endpoint endpoint) {
         try {
             String version = Builds.name(api.get(endpoint, "/version"), MetricSamples.NONE);
-            return new AgentReport(null, null, version, MetricSamples.NONE, null);
+            return new AgentReport(null, null, version, MetricSamples.NONE, null, List.of(), List.of(), null);
         } catch (IOException e) {
             return unreachable(endpoint, e);
         }
@@ -276,13 +266,10 @@ final class Collector {
 
     /** The store can be ready while lookups are not. A full table refuses some too, and has its own finding. */
     private AgentReport.@Nullable Unready withoutServices(Endpoint endpoint, MetricSamples samples) throws IOException {
-        return samples.value("rollcall_table_omitted_instances") > 0
-                        || api.get(endpoint, "/v1/services/rollcall").status() != 503
-                ? null
-                : new AgentReport.Unready(
-                        "it has not loaded the services",
-                        false,
-                        "its log says why; with authentication, its --agent-user must be able to read rollcall/");
+        boolean full = samples.value("rollcall_table_omitted_instances") > 0;
+        boolean loaded = full || api.get(endpoint, "/v1/services/rollcall").status() != 503;
+        String action = "its log says why; with authentication, its --agent-user must be able to read rollcall/";
+        return loaded ? null : new AgentReport.Unready("it has not loaded the services", false, action);
     }
 
     /** Returns the services that an agent could not register. Each problem lacks its subject. */
@@ -305,11 +292,8 @@ final class Collector {
     }
 
     private static AgentReport unreachable(Endpoint endpoint, IOException failure) {
-        boolean tls = !endpoint.tls()
-                && PortState.of(new Endpoint(endpoint.host(), endpoint.port(), true))
-                                .certificate()
-                        != null;
-        if (tls) {
+        Endpoint secure = new Endpoint(endpoint.host(), endpoint.port(), true);
+        if (!endpoint.tls() && PortState.of(secure).certificate() != null) {
             return AgentReport.unreachable(Cause.OTHER, "it uses TLS: write https://" + endpoint.authority());
         }
         String reason = String.valueOf(failure.getMessage());

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Compares the data of members, as far as their builds allow it. Release 8a8d120 does not report its number of keys, and has
@@ -56,20 +57,14 @@ final class DataComparison {
                         replica -> replica.value(APPLIED), LinkedHashMap::new, Collectors.toList()));
         return byIndex.values().stream()
                 .filter(group -> differ(group, REVISION) || differ(group, KEYS))
-                .map(group -> new Finding(
-                        "members have different data: "
-                                + group.stream().map(Replica::state).collect(Collectors.joining(", ")),
-                        advice(report)))
+                .map(group -> group.stream().map(Replica::state).collect(Collectors.joining(", ")))
+                .map(states -> new Finding("members have different data: " + states, advice(report)))
                 .toList();
     }
 
     private static boolean differ(List<Replica> group, String metric) {
-        return group.stream()
-                        .filter(replica -> replica.reports(metric))
-                        .map(replica -> replica.value(metric))
-                        .distinct()
-                        .count()
-                > 1;
+        Stream<Replica> reporting = group.stream().filter(replica -> replica.reports(metric));
+        return reporting.map(replica -> replica.value(metric)).distinct().count() > 1;
     }
 
     /** Says what cannot be compared, as a continuation of a sentence; empty if everything can. */

@@ -30,12 +30,10 @@ public final class FleetChecks {
                 .filter(agent -> !agent.texts("services").isEmpty())
                 .toList();
         if (!lost.isEmpty()) {
+            Stream<String> services = lost.stream().flatMap(agent -> agent.texts("services").stream());
             findings.add(new Finding(
                     ids(lost) + " vanished in the last hour with instances of "
-                            + some(lost.stream()
-                                    .flatMap(agent -> agent.texts("services").stream())
-                                    .distinct()
-                                    .toList()),
+                            + some(services.distinct().toList()),
                     "check their machines and their network: 'rollcall agents' has the addresses; stop agents with"
                             + " SIGTERM, so that they drain first"));
         }
@@ -50,14 +48,10 @@ public final class FleetChecks {
                 .collect(Collectors.groupingBy(agent -> agent.text("version"), TreeMap::new, Collectors.toList()));
         // Without client agents, the check 'versions' says the same.
         if (clients > 0 && versions.size() > 1) {
-            findings.add(new Finding(
-                    versions.entrySet().stream()
-                            .limit(MAX_NAMES)
-                            .map(each -> ids(each.getValue())
-                                    + (each.getValue().size() == 1 ? " runs " : " run ")
-                                    + each.getKey())
-                            .collect(Collectors.joining("; ")),
-                    "finish the upgrade: 'rollcall agents' lists all versions"));
+            List<String> each = new ArrayList<>();
+            versions.forEach((version, all) -> each.add(ids(all) + (all.size() == 1 ? " runs " : " run ") + version));
+            String problem = each.stream().limit(MAX_NAMES).collect(Collectors.joining("; "));
+            findings.add(new Finding(problem, "finish the upgrade: 'rollcall agents' lists all versions"));
         }
         return CheckOutcome.of(
                 "fleet",
@@ -83,10 +77,8 @@ public final class FleetChecks {
                 ? "the datacenter of " + others + " is " + site + ", and its traffic also reaches "
                 : "this site is " + site + ", which shuts out ";
         List<JsonReader> strangers = outside(site, alive);
-        return strangers.isEmpty()
-                ? Optional.empty()
-                : Optional.of(
-                        new Finding(problem + withDatacenters(strangers), "correct their --join or --datacenter"));
+        Finding finding = new Finding(problem + withDatacenters(strangers), "correct their --join or --datacenter");
+        return strangers.isEmpty() ? Optional.empty() : Optional.of(finding);
     }
 
     /** Returns the running agents that were given another datacenter. */
@@ -113,10 +105,8 @@ public final class FleetChecks {
         String id = agent.text("id");
         boolean namesake = withValue(alive, "id", id).size() > 1;
         return new Finding(
-                id + " at " + agent.text("address") + " cannot register "
-                        + some(agent.texts("conflicts")) + ", because another agent"
-                        + (namesake ? " with the same name" : "")
-                        + " has that id",
+                id + " at " + agent.text("address") + " cannot register " + some(agent.texts("conflicts"))
+                        + ", because another agent" + (namesake ? " with the same name" : "") + " has that id",
                 "give each instance its own id" + (namesake ? ", and each agent its own --name" : ""));
     }
 

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,16 +23,14 @@ final class MemberChecks {
     private MemberChecks() {}
 
     static CheckOutcome leader(ClusterReport report) {
-        List<ListedMember> voters =
-                report.members().stream().filter(ListedMember::voter).toList();
+        List<String> voters = report.labels(ListedMember::voter);
         if (voters.isEmpty()) {
             return CheckOutcome.skipped("leader", NO_MEMBERS);
         }
         if (report.leader().isPresent()) {
             return CheckOutcome.of("leader", report.leader().get().label(), List.of());
         }
-        List<String> missing =
-                voters.stream().filter(report::isDown).map(ListedMember::label).toList();
+        List<String> missing = report.labels(member -> member.voter() && report.isDown(member));
         int running = voters.size() - missing.size();
         int quorum = voters.size() / 2 + 1;
         Finding finding = running < quorum
@@ -56,10 +53,7 @@ final class MemberChecks {
         long voters = report.members().stream().filter(ListedMember::voter).count();
         long learners = report.members().size() - voters;
         List<Finding> findings = new ArrayList<>();
-        List<String> down = report.members().stream()
-                .filter(member -> member.voter() && report.isDown(member))
-                .map(ListedMember::label)
-                .toList();
+        List<String> down = report.labels(member -> member.voter() && report.isDown(member));
         if (!down.isEmpty()) {
             long running = voters - down.size();
             findings.add(new Finding(
@@ -73,10 +67,8 @@ final class MemberChecks {
                     voters + " voters tolerate no more failures than " + (voters - 1),
                     "add one with 'rollcall member add', or remove one with 'rollcall member remove'"));
         }
-        return CheckOutcome.of(
-                "voters",
-                voters + (learners == 0 ? "" : ", and " + learners + (learners == 1 ? " learner" : " learners")),
-                findings);
+        String others = learners == 0 ? "" : ", and " + learners + (learners == 1 ? " learner" : " learners");
+        return CheckOutcome.of("voters", voters + others, findings);
     }
 
     /** @param failures number of further failures that cost the quorum */
@@ -153,8 +145,7 @@ final class MemberChecks {
         ListedMember.StoreSize store = largest.store();
         if (store.quotaBytes() > 0 && store.bytes() > FULL * store.quotaBytes()) {
             findings.add(new Finding(
-                    "the store of " + largest.label() + " has "
-                            + size(store.bytes()) + " of at most "
+                    "the store of " + largest.label() + " has " + size(store.bytes()) + " of at most "
                             + size(store.quotaBytes()) + ", then writes are refused",
                     store.inUseBytes() < FULL * store.bytes()
                             ? "run 'etcdctl defrag --cluster': " + size(store.inUseBytes()) + " are in use"
@@ -181,10 +172,9 @@ final class MemberChecks {
     }
 
     private static String size(long bytes) {
-        return bytes < 1 << 20
-                ? bytes / 1024 + " KiB"
-                : bytes < 10L << 30
-                        ? (bytes >> 20) + " MiB"
-                        : String.format(Locale.ROOT, "%.0f GiB", bytes / (double) (1L << 30));
+        if (bytes >= 10L << 30) {
+            return Math.round(bytes / (double) (1L << 30)) + " GiB";
+        }
+        return bytes < 1 << 20 ? bytes / 1024 + " KiB" : (bytes >> 20) + " MiB";
     }
 }

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 
 /** The samples of a page in the text format of Prometheus. */
 final class MetricSamples {
-    static final MetricSamples NONE = parse("");
+    static final MetricSamples NONE = new MetricSamples();
 
     private static final Pattern SAMPLE = Pattern.compile("([a-zA-Z_:][\\w:]*)(?:\\{(.*)})? (\\S+)");
     private static final Pattern LABEL = Pattern.compile("(\\w+)=\"((?:[^\"\\\\]|\\\\.)*)\"");
@@ -20,14 +20,9 @@ final class MetricSamples {
 
     static MetricSamples parse(String page) {
         MetricSamples parsed = new MetricSamples();
-        page.lines().forEach(line -> {
-            Matcher sample = SAMPLE.matcher(line);
-            if (sample.matches()) {
-                String labels = sample.group(2) == null ? "" : sample.group(2);
-                parsed.samples
-                        .computeIfAbsent(sample.group(1), name -> new HashMap<>())
-                        .put(labels, number(sample.group(3)));
-            }
+        page.lines().map(SAMPLE::matcher).filter(Matcher::matches).forEach(sample -> {
+            Map<String, Double> values = parsed.samples.computeIfAbsent(sample.group(1), name -> new HashMap<>());
+            values.put(sample.group(2) == null ? "" : sample.group(2), number(sample.group(3)));
         });
         return parsed;
     }

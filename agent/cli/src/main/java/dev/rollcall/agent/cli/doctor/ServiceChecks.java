@@ -96,9 +96,8 @@ final class ServiceChecks {
                                 name + " ignored a part of a request: " + each.text("warning"),
                                 "correct the Consul client at " + each.text("client") + ", which last sent it at "
                                         + each.text("time")))));
-        return findings.isEmpty()
-                ? Optional.empty()
-                : Optional.of(CheckOutcome.of(CheckOutcome.REQUESTS, "", findings));
+        CheckOutcome outcome = CheckOutcome.of(CheckOutcome.REQUESTS, "", findings);
+        return findings.isEmpty() ? Optional.empty() : Optional.of(outcome);
     }
 
     /** Failing instances need no action while their services have endpoints. */
@@ -123,10 +122,9 @@ final class ServiceChecks {
         }
         JsonReader instance = unhealthy.get(0);
         String reason = StatusReason.of(instance.children("checks"), instance.text("reason"));
+        String shown = URL_PARAMETERS.matcher(reason).replaceAll("$1(hidden)");
         return separator + RegisteredNames.instance(instance) + " of " + RegisteredNames.ofSummary(service) + ", "
-                + (reason.isEmpty()
-                        ? instance.text("status")
-                        : URL_PARAMETERS.matcher(reason).replaceAll("$1(hidden)"));
+                + (reason.isEmpty() ? instance.text("status") : shown);
     }
 
     static boolean lacksEndpoints(JsonReader service) {
@@ -177,14 +175,13 @@ final class ServiceChecks {
     private static Finding repeatedRemovals(String service, List<JsonReader> events, int others) {
         JsonReader last = events.get(0);
         String instance = last.text("instance");
-        boolean expired = "expired".equals(last.text("event"));
+        String advice = "expired".equals(last.text("event"))
+                ? "its leases expire: check why its agent " + last.text("agent")
+                        + " is killed or disconnected, or give it a longer --ttl"
+                : "check what restarts it";
         return new Finding(
                 instance + " was registered and removed " + events.size() + " times in the last hour"
                         + (others == 0 ? "" : ", and " + others + " more of " + service + " repeatedly"),
-                "see 'rollcall history " + service + " --instance " + instance + "'; "
-                        + (expired
-                                ? "its leases expire: check why its agent " + last.text("agent")
-                                        + " is killed or disconnected, or give it a longer --ttl"
-                                : "check what restarts it"));
+                "see 'rollcall history " + service + " --instance " + instance + "'; " + advice);
     }
 }

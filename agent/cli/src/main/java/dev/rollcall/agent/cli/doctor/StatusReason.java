@@ -14,14 +14,10 @@ public final class StatusReason {
                 .filter(check -> !"passing".equals(check.text("status")))
                 .map(check -> "check " + name(check) + " is " + check.text("status"))
                 .collect(Collectors.joining(", "));
-        String reason = recorded;
         // The reason begins with the target, which is also the default name of a check.
-        int end = reason.indexOf(": ");
-        if (end > 0
-                && checks.startsWith("check " + reason.substring(0, end) + " is ")
-                && !checks.contains(", check ")) {
-            reason = reason.substring(end + 2);
-        }
+        int end = recorded.indexOf(": ");
+        boolean repeated = end > 0 && checks.startsWith("check " + recorded.substring(0, end) + " is ");
+        String reason = repeated && !checks.contains(", check ") ? recorded.substring(end + 2) : recorded;
         return checks + (checks.isEmpty() || reason.isEmpty() ? "" : ": ") + reason;
     }
 

@@ -34,10 +34,8 @@ public record UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowD
                                 + endpoint.host()));
             }
         }
-        return CheckOutcome.of(
-                INSTANCES,
-                "those of " + Diagnosis.names(endpoints.stream().map(Endpoint::toString)) + " are registered",
-                findings);
+        String names = Diagnosis.names(endpoints.stream().map(Endpoint::toString));
+        return CheckOutcome.of(INSTANCES, "those of " + names + " are registered", findings);
     }
 
     /** Like {@link #instances()}, for the agents with this name or address, which only the store has to know. */
@@ -84,10 +82,8 @@ public record UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowD
         if (!instances.isEmpty()) {
             // Records outlast a crash, but only a running agent responds to this request.
             JsonReader first = instances.get(0);
-            list(
-                    endpoints.get(0),
-                    "/v1/services/" + first.text("service") + "/instances/" + first.text("id") + "/checks",
-                    "checks");
+            String path = "/v1/services/" + first.text("service") + "/instances/" + first.text("id") + "/checks";
+            list(endpoints.get(0), path, "checks");
             // The next run may have responded, which has then replaced that record.
             instances = instancesOfRun(agent);
         }
@@ -122,12 +118,10 @@ public record UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowD
     private List<Finding> withoutTraffic(String agent, List<JsonReader> instances) {
         List<Finding> findings = new ArrayList<>();
         for (JsonReader instance : instances) {
+            boolean own = !instance.has("external") && !instance.has("imported");
             if (isPending(instance)) {
                 findings.add(pending(agent, instance));
-            } else if ("draining".equals(instance.text("status"))
-                    && !instance.has("external")
-                    && !instance.has("imported")
-                    && !allowDrained) {
+            } else if ("draining".equals(instance.text("status")) && own && !allowDrained) {
                 findings.add(drained(agent, instance));
             }
         }
@@ -158,7 +152,6 @@ public record UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowD
                 name + " of " + agent + " is drained, which a restart does not end"
                         + (reason.isEmpty() ? "" : ": " + reason),
                 "run 'rollcall drain --undo' on its host, or 'rollcall drain " + name
-                        + " --undo', or end the maintenance of"
-                        + " the agent; if it is to stay drained, add --allow-drained");
+                        + " --undo', or end the maintenance of the agent; if it is to stay drained, add --allow-drained");
     }
 }

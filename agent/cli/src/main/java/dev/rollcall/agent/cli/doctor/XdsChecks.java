@@ -35,17 +35,11 @@ final class XdsChecks {
                         problem, "its log has the details, which only a user that may read all services gets here"));
             } else if (last.has("time")
                     && last.time("time").isAfter(report.time().minus(RECENT))) {
-                findings.add(new Finding(
-                        problem + "; at " + last.text("time") + ", " + last.text("client") + " a " + last.text("type")
-                                + ": " + last.text("message"),
-                        ACTION));
+                String which = last.text("time") + ", " + last.text("client") + " a " + last.text("type");
+                findings.add(new Finding(problem + "; at " + which + ": " + last.text("message"), ACTION));
             }
         }
-        return streams < 0
-                ? Optional.empty()
-                : Optional.of(CheckOutcome.of(
-                        "xds",
-                        streams + (streams == 1 ? " stream" : " streams") + ", no rejection in the last hour",
-                        findings));
+        String summary = streams + (streams == 1 ? " stream" : " streams") + ", no rejection in the last hour";
+        return streams < 0 ? Optional.empty() : Optional.of(CheckOutcome.of("xds", summary, findings));
     }
 }

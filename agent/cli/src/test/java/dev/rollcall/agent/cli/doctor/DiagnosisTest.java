@@ -146,7 +146,10 @@ class DiagnosisTest {
                                     unready.get(i),
                                     versions.getOrDefault(i, ""),
                                     MetricSamples.parse(page.toString()),
-                                    clocks.get(i))
+                                    clocks.get(i),
+                                    List.of(),
+                                    List.of(),
+                                    null)
                             : AgentReport.unreachable(AgentReport.Cause.OTHER, failure));
         }
         List<ListedMember> list = ListedMember.parse(new HttpResult(200, members.encode()));
@@ -174,7 +177,7 @@ class DiagnosisTest {
     void agentWithoutListOfMembersIsProblem(String version, String problem) {
         members.clear();
         Endpoint given = new Endpoint("10.0.0.1", 2379);
-        AgentReport report = new AgentReport(null, null, version, MetricSamples.NONE, null);
+        AgentReport report = new AgentReport(null, null, version, MetricSamples.NONE, null, List.of(), List.of(), null);
         List<CheckOutcome> checks = Diagnosis.checks(new ClusterReport(
                 NOW,
                 List.of(given),
@@ -229,7 +232,7 @@ class DiagnosisTest {
     @Test
     void listsMemberWithTwoAddressesOnce() {
         MetricSamples samples = MetricSamples.parse("etcd_server_id{server_id=\"a1\"} 1\n");
-        AgentReport report = new AgentReport(null, null, "", samples, null);
+        AgentReport report = new AgentReport(null, null, "", samples, null, List.of(), List.of(), null);
         Endpoint given = new Endpoint("127.0.0.1", 2379);
         Endpoint dead = new Endpoint("10.0.0.2", 2379);
         Map<Endpoint, AgentReport> reports = new LinkedHashMap<>();
