@@ -33,6 +33,7 @@ import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.page.WebPageRoutes;
+import dev.rollcall.agent.reload.CertificateRefresh;
 import dev.rollcall.agent.reload.ReloadRoutes;
 import dev.rollcall.agent.reload.Reloader;
 import dev.rollcall.agent.runtime.IdleCheck;

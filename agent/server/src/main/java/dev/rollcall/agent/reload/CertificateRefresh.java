@@ -1,4 +1,4 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.reload;
 
 import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.metrics.Metrics;
@@ -7,12 +7,12 @@ import io.vertx.core.Vertx;
 import java.util.List;
 
 /** Checks every second whether certificates, passwords and other files have changed, on a worker thread, and exports when certificates expire. */
-final class CertificateRefresh {
+public final class CertificateRefresh {
     private static final long INTERVAL_MS = 1_000;
 
     private CertificateRefresh() {}
 
-    static void start(Vertx vertx, List<TlsCredentials> all, List<WatchedFile<?>> files, Metrics metrics) {
+    public static void start(Vertx vertx, List<TlsCredentials> all, List<WatchedFile<?>> files, Metrics metrics) {
         for (TlsCredentials credentials : all) {
             if (!Double.isNaN(credentials.daysUntilExpiry())) {
                 String[] label = {"use", credentials.name()};
