@@ -99,8 +99,7 @@ public record DnsQuery(
         for (int i = 0; valid && i < records + additional; i++) {
             boolean root = message.isReadable() && message.getByte(message.readerIndex()) == 0;
             if (!skipName(message) || message.readableBytes() < 10) {
-                valid = false;
-                break;
+                return new Records(false, edns);
             }
             int recordType = message.readUnsignedShort();
             int udpBytes = message.readUnsignedShort();

@@ -96,12 +96,9 @@ public final class DnsResolver {
         }
         int question = 31 * name.hashCode() + type.intValue();
         int rotation = rotations.getAndIncrement(Math.floorMod(complete ? question : ~question, ROTATION_SLOTS));
-        return answer(new DnsZone.Question(
-                new QueryData(services, lookup.directory(), catalog, version.index()),
-                name,
-                type,
-                currentTtlSeconds(),
-                rotation));
+        QueryData data = new QueryData(services, lookup.directory(), catalog, version.index());
+        int ttl = lookup.isOutdated() ? Math.max(ttlSeconds, STALE_TTL_SECONDS) : ttlSeconds;
+        return answer(new DnsZone.Question(data, name, type, ttl, rotation));
     }
 
     /** Like {@link #lookUp}, but does not wait: the answer is SERVFAIL if a list is not in memory. */
@@ -122,9 +119,5 @@ public final class DnsResolver {
 
     private @Nullable DnsAnswer unavailable(String name, DnsRecordType type) {
         return zone.contains(name) ? DnsAnswer.error(DnsResponseCode.SERVFAIL, name, type) : null;
-    }
-
-    private int currentTtlSeconds() {
-        return lookup.isOutdated() ? Math.max(ttlSeconds, STALE_TTL_SECONDS) : ttlSeconds;
     }
 }

@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DefaultDnsRecordEncoder;
 import io.netty.handler.codec.dns.DnsRawRecord;
 import io.netty.handler.codec.dns.DnsRecordType;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes a DNS response. Each owner name is a compression pointer to the question or an
@@ -60,12 +59,11 @@ public final class DnsResponse extends DefaultDnsRecordEncoder {
      * @return whether the response is truncated; its TC flag is then set
      */
     public static boolean write(DnsQuery query, DnsAnswer answer, boolean recursion, int limit, ByteBuf out) {
-        DnsQuery.Edns edns = query.edns();
-        DnsResponse response = new DnsResponse(out, limit - (edns == null ? 0 : OPT_BYTES));
-        return response.write(query, answer, recursion, edns);
+        return new DnsResponse(out, limit - (query.edns() == null ? 0 : OPT_BYTES)).write(query, answer, recursion);
     }
 
-    private boolean write(DnsQuery query, DnsAnswer answer, boolean recursion, DnsQuery.@Nullable Edns edns) {
+    private boolean write(DnsQuery query, DnsAnswer answer, boolean recursion) {
+        DnsQuery.Edns edns = query.edns();
         int code = answer.code().intValue();
         out.writeLong(0).writeInt(0).writeBytes(query.question());
         int count = answer.answers().size();

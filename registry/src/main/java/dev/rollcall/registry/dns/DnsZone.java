@@ -150,7 +150,8 @@ public final class DnsZone {
         int kind = NodeNames.kindAt(labels);
         int datacenter = kind < 0 ? datacenterAt(labels) : kind + 1;
         EndpointGroup group = null;
-        if (question.data().enter(datacenter < labels.size() ? labels.get(datacenter) : "")) {
+        boolean named = datacenter < labels.size();
+        if (question.data().enter(named ? labels.get(datacenter) : "")) {
             group = kind < 0 ? group(question.data(), labels.subList(0, datacenter)) : host(question, labels, kind);
         }
         if (group == unknown) {
@@ -164,9 +165,7 @@ public final class DnsZone {
         RecordSet found = group == null
                 ? RecordSet.EMPTY
                 : group.records(question.type(), question.ttlSeconds(), question.rotation());
-        if (datacenter < labels.size()
-                && !found.records().isEmpty()
-                && question.data().site().isEmpty()) {
+        if (named && !found.records().isEmpty() && question.data().site().isEmpty()) {
             datacenterListener.accept(labels.get(datacenter));
         }
         return existing(question, domain, found);
@@ -210,9 +209,8 @@ public final class DnsZone {
         }
         if (question.type().equals(DnsRecordType.NS)) {
             List<DnsRecord> addresses = serverRecords(ttl, null);
-            DnsRecord address = addresses.isEmpty() ? null : addresses.get(0);
-            return List.of(
-                    DnsRecord.name(domain, DnsRecordType.NS, ttl, serverName).withAddress(address));
+            DnsRecord server = DnsRecord.name(domain, DnsRecordType.NS, ttl, serverName);
+            return List.of(server.withAddress(addresses.isEmpty() ? null : addresses.get(0)));
         }
         return List.of();
     }
@@ -220,15 +218,13 @@ public final class DnsZone {
     /** Returns the index of the final {@code <datacenter>} or {@code <datacenter>.dc}; the size if there is none. */
     private static int datacenterAt(List<String> labels) {
         int last = labels.size() - 1;
-        if (endsWithPort(labels)) {
-            return labels.size();
-        }
         boolean afterService = last > 0 && labels.get(last - 1).equals(SERVICE);
-        if (labels.get(last).equals(SERVICE) || (labels.get(last).startsWith("_") && !afterService)) {
+        String label = labels.get(last);
+        if (endsWithPort(labels) || label.equals(SERVICE) || (label.startsWith("_") && !afterService)) {
             return labels.size();
         }
         boolean afterProtocol = last > 0 && labels.get(last - 1).startsWith("_");
-        return last > 0 && labels.get(last).equals("dc") && !afterService && !afterProtocol ? last - 1 : last;
+        return last > 0 && label.equals("dc") && !afterService && !afterProtocol ? last - 1 : last;
     }
 
     /** Whether labels end with Consul's {@code service.<port>.port}, or are a name above that. */
@@ -248,15 +244,12 @@ public final class DnsZone {
     /** @param port empty for the default port */
     private @Nullable EndpointGroup group(QueryData data, List<String> labels, String port) {
         int last = labels.size() - 1;
-        if (last < 0) {
+        if (last < 0 || (last == 0 && labels.get(0).equals(SERVICE))) {
             return noEndpoints;
         }
         if (!labels.get(last).equals(SERVICE)) {
             // As in Consul, the form of RFC 2782 does not need the label "service".
             return protocolEndpoints(data, labels, port);
-        }
-        if (last == 0) {
-            return noEndpoints;
         }
         String name = labels.get(last - 1);
         EndpointGroup byProtocol = name.startsWith("_") ? protocolEndpoints(data, labels.subList(0, last), port) : null;
@@ -319,7 +312,7 @@ public final class DnsZone {
     }
 
     private DnsRecord authority(Question question, String owner) {
-        long serial = question.data().serial();
+        long serial = question.data().serial;
         return DnsRecord.startOfAuthority(owner, question.ttlSeconds(), serverName, "hostmaster." + domain, serial);
     }
 

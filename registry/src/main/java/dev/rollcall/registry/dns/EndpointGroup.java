@@ -114,12 +114,11 @@ final class EndpointGroup {
             ToIntFunction<Instance> weight = srvWeights();
             return distinct(instance -> service(instance, weight.applyAsInt(instance), ttlSeconds), DnsRecord::data);
         }
-        return distinct(
-                instance -> {
-                    DnsRecord address = DnsRecord.address(serviceSuffix, ttlSeconds, instance.address());
-                    return address != null && address.type().equals(type) ? address : null;
-                },
-                DnsRecord::data);
+        Function<Instance, @Nullable DnsRecord> addressOf = instance -> {
+            DnsRecord address = DnsRecord.address(serviceSuffix, ttlSeconds, instance.address());
+            return address != null && address.type().equals(type) ? address : null;
+        };
+        return distinct(addressOf, DnsRecord::data);
     }
 
     /** Clients of SRV records select by the weights in them, so these have to express the spill-over. */
@@ -137,9 +136,7 @@ final class EndpointGroup {
     }
 
     private List<Instance> having(Function<Instance, @Nullable DnsRecord> recordOf) {
-        return endpoints.stream()
-                .filter(instance -> recordOf.apply(instance) != null)
-                .toList();
+        return endpoints.stream().filter(one -> recordOf.apply(one) != null).toList();
     }
 
     /** Instances on the same host have the same address, and a record must not appear twice in a response. */

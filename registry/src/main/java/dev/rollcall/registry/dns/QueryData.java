@@ -2,7 +2,7 @@ package dev.rollcall.registry.dns;
 
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.Lookup.Found;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -20,10 +20,12 @@ final class QueryData {
     /** The service of {@link DnsCatalog#servers}. */
     static final String SERVERS = "consul";
 
-    private final BiFunction<String, String, Future<Lookup.Found>> lookup;
+    /** The serial number of the zone. */
+    final long serial;
+
+    private final BiFunction<String, String, Future<Found>> lookup;
     private final SiteDirectory sites;
     private final DnsCatalog catalog;
-    private final long serial;
     private Map<String, Future<?>> awaited = Map.of();
     private String site = "";
 
@@ -37,23 +39,12 @@ final class QueryData {
         }
     }
 
-    /**
-     * @param lookup takes a site and a service
-     * @param serial of the zone
-     */
-    QueryData(
-            BiFunction<String, String, Future<Lookup.Found>> lookup,
-            SiteDirectory sites,
-            DnsCatalog catalog,
-            long serial) {
+    /** @param lookup takes a site and a service */
+    QueryData(BiFunction<String, String, Future<Found>> lookup, SiteDirectory sites, DnsCatalog catalog, long serial) {
         this.sites = sites;
         this.lookup = lookup;
         this.catalog = catalog;
         this.serial = serial;
-    }
-
-    long serial() {
-        return serial;
     }
 
     /** Sets the site of the name that is resolved next. Returns false if no site has this label; it is empty for none. */
@@ -70,15 +61,14 @@ final class QueryData {
         return sites.links().containsKey(site);
     }
 
-    Lookup.Found service(String name) {
-        Lookup.Found found = read(site.isEmpty() ? "" : site + "/", name, service -> lookup.apply(site, service));
+    Found service(String name) {
+        Found found = read(site.isEmpty() ? "" : site + "/", name, service -> lookup.apply(site, service));
         if (!name.equals(SERVERS) || isRemote()) {
             return found;
         }
         List<Instance> all = new ArrayList<>(read("servers ", "", none -> catalog.servers()));
         all.addAll(found.view().instances());
-        return new Lookup.Found(
-                ServiceView.of(name, 0, all, found.view().rules()), found.version(), found.incomplete());
+        return new Found(ServiceView.of(name, 0, all, found.view().rules()), found.version(), found.incomplete());
     }
 
     List<Instance> node(String name) {

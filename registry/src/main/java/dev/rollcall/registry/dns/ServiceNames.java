@@ -14,7 +14,6 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,9 +34,7 @@ final class ServiceNames {
     private final ServiceView whole;
     private final Target target;
     private final ServiceView view;
-    private final String serviceSuffix;
-    private final DnsBalance balance;
-    private final LongConsumer cached;
+    private final ServiceNamesCache cache;
     private final EndpointGroup all;
     private final Map<Target, ServiceNames> subsets = new ConcurrentHashMap<>();
     private volatile @Nullable Parts parts;
@@ -52,18 +49,12 @@ final class ServiceNames {
     /** The ids, and the names of tags and zones. They are reversed, so that names with the same ending are neighbours. */
     private record Endings(NavigableSet<String> ids, NavigableSet<String> names) {}
 
-    /**
-     * @param serviceSuffix suffix of service names, for example {@code service.rollcall.}
-     * @param cached receives the memory of the records and indexes that are kept
-     */
-    ServiceNames(ServiceView whole, Target target, String serviceSuffix, DnsBalance balance, LongConsumer cached) {
-        this.balance = balance;
-        this.cached = cached;
+    ServiceNames(ServiceView whole, Target target, ServiceNamesCache cache) {
+        this.cache = cache;
         this.whole = whole;
         this.target = target;
         this.view = whole.select(target);
-        this.serviceSuffix = serviceSuffix;
-        this.all = new EndpointGroup(view.endpoints(), serviceSuffix, balance, cached);
+        this.all = cache.newGroup(view.endpoints());
     }
 
     /** Whether this index was built from the current state of the service. */
@@ -92,7 +83,7 @@ final class ServiceNames {
         }
         boolean abovePorts =
                 (first.equals(PORT) || first.equals(TCP)) && withoutPort(labels.subList(1, labels.size())) != null;
-        return abovePorts ? new EndpointGroup(List.of(), serviceSuffix) : null;
+        return abovePorts ? new EndpointGroup(List.of(), cache.serviceSuffix) : null;
     }
 
     /** Returns the names of the instances at a named port; null if no instance in any status has it. */
@@ -103,8 +94,8 @@ final class ServiceNames {
 
     private ServiceNames subset(List<String> tags, String port) {
         return subsets.computeIfAbsent(narrowed(tags, port), subset -> {
-            ServiceNames names = new ServiceNames(whole, subset, serviceSuffix, balance, cached);
-            cached.accept(ServiceNamesCache.SERVICE_BYTES
+            ServiceNames names = new ServiceNames(whole, subset, cache);
+            cache.built(ServiceNamesCache.SERVICE_BYTES
                     + (long) COPY_BYTES * (tags.size() + names.view.instances().size()));
             return names;
         });
@@ -146,7 +137,7 @@ final class ServiceNames {
                 && parts().tags().keySet().containsAll(labels)) {
             return subset(labels.stream().map(DnsQuery::unescaped).toList(), "").all;
         }
-        return named == null && hasNamesBelow(id, name) ? new EndpointGroup(List.of(), serviceSuffix) : named;
+        return named == null && hasNamesBelow(id, name) ? new EndpointGroup(List.of(), cache.serviceSuffix) : named;
     }
 
     /** Whether a name is an empty non-terminal (RFC 8020), such as {@code 2} for the tag {@code v1.2}. */
@@ -183,7 +174,7 @@ final class ServiceNames {
         Instance instance = parts().instances().get(id);
         return instance == null
                 ? null
-                : new EndpointGroup(instance.isEndpoint() ? List.of(instance) : List.of(), serviceSuffix);
+                : new EndpointGroup(instance.isEndpoint() ? List.of(instance) : List.of(), cache.serviceSuffix);
     }
 
     /** Returns the endpoints with a tag; null if no instance in any status has it. */
@@ -222,14 +213,12 @@ final class ServiceNames {
                     .forEach(tag -> add(tags, tag, instance));
             add(zones, DnsQuery.normalizedName(instance.zone()), instance);
         }
-        cached.accept(INDEX_BYTES * (instances.size() + ports.size() + 4L * tags.size() + 4L * zones.size()));
+        cache.built(INDEX_BYTES * (instances.size() + ports.size() + 4L * tags.size() + 4L * zones.size()));
         Map<String, EndpointGroup> byTag = groups(tags);
         for (String tag : failsOver ? whole.failover().keySet() : Set.<String>of()) {
             ServiceView tagged = whole.select(narrowed(List.of(tag), ""));
             if (tagged.exists() && DnsRecord.isDomainName(tag)) {
-                byTag.put(
-                        DnsQuery.normalizedName(tag),
-                        new EndpointGroup(tagged.endpoints(), serviceSuffix, balance, cached));
+                byTag.put(DnsQuery.normalizedName(tag), cache.newGroup(tagged.endpoints()));
             }
         }
         return new Parts(instances, byTag, groups(zones), ports);
@@ -242,8 +231,8 @@ final class ServiceNames {
     private Map<String, EndpointGroup> groups(Map<String, List<Instance>> lists) {
         Map<String, EndpointGroup> groups = new HashMap<>();
         lists.forEach((name, list) -> {
-            cached.accept(view.rules().split().isEmpty() ? 0 : (long) COPY_BYTES * list.size());
-            groups.put(name, new EndpointGroup(view.rules().endpointsOf(list), serviceSuffix, balance, cached));
+            cache.built(view.rules().split().isEmpty() ? 0 : (long) COPY_BYTES * list.size());
+            groups.put(name, cache.newGroup(view.rules().endpointsOf(list)));
         });
         return groups;
     }

@@ -2,6 +2,7 @@ package dev.rollcall.registry.dns;
 
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.ServiceView;
 import java.lang.ref.SoftReference;
@@ -21,7 +22,9 @@ final class ServiceNamesCache {
 
     static final int SERVICE_BYTES = 400;
 
-    private final String serviceSuffix;
+    /** Suffix of service names, for example {@code service.rollcall.} */
+    final String serviceSuffix;
+
     private final DnsBalance balance;
     private final Map<String, SoftReference<ServiceNames>> byLabel = new ConcurrentHashMap<>();
     private final AtomicLong builtBytes = new AtomicLong();
@@ -50,18 +53,19 @@ final class ServiceNamesCache {
         }
         if (names == null || !names.isOf(view)) {
             built(SERVICE_BYTES);
-            names = new ServiceNames(
-                    view,
-                    new Target(view.name(), List.of(), List.of(), List.of(), "", data.site()),
-                    serviceSuffix,
-                    balance,
-                    this::built);
+            Target target = new Target(view.name(), List.of(), List.of(), List.of(), "", data.site());
+            names = new ServiceNames(view, target, this);
             byLabel.put(key, new SoftReference<>(names));
         }
         return names;
     }
 
-    private void built(long bytes) {
+    EndpointGroup newGroup(List<Instance> endpoints) {
+        return new EndpointGroup(endpoints, serviceSuffix, balance, this::built);
+    }
+
+    /** Counts the memory of records and indexes that are kept. */
+    void built(long bytes) {
         if (builtBytes.addAndGet(bytes) > MAX_BYTES) {
             builtBytes.set(0);
             byLabel.clear();

@@ -16,40 +16,33 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Indexes the addresses and the tags of a snapshot, each on the first query that needs it. */
-final class TableNames implements DnsCatalog {
-    private final Supplier<TableSnapshot> table;
-    private final SnapshotIndex<Map<String, List<Instance>>> byAddress = new SnapshotIndex<>(TableNames::index);
-    private final SnapshotIndex<Set<String>> tags = new SnapshotIndex<>(TableNames::tags);
-
-    TableNames(Supplier<TableSnapshot> table) {
-        this.table = table;
-    }
+record TableNames(Supplier<TableSnapshot> table) implements DnsCatalog {
+    private static final SnapshotIndex<Map<String, List<Instance>>> BY_ADDRESS = new SnapshotIndex<>(TableNames::index);
+    private static final SnapshotIndex<Set<String>> TAGS = new SnapshotIndex<>(TableNames::tags);
 
     @Override
     public Future<List<Instance>> at(String address) {
-        return Future.succeededFuture(byAddress.of(table.get()).getOrDefault(address, List.of()));
+        return Future.succeededFuture(BY_ADDRESS.of(table.get()).getOrDefault(address, List.of()));
     }
 
     @Override
     public Future<Boolean> hasTag(String tag) {
-        return Future.succeededFuture(tags.of(table.get()).contains(tag));
+        return Future.succeededFuture(TAGS.of(table.get()).contains(tag));
     }
 
     private static Map<String, List<Instance>> index(TableSnapshot snapshot) {
-        Map<String, List<Instance>> instances = new HashMap<>();
+        Map<String, List<Instance>> index = new HashMap<>();
         for (ServiceView service : snapshot.services()) {
             for (Instance instance : service.instances()) {
                 byte[] address = NetUtil.createByteArrayFromIpAddressString(instance.address());
                 if (address != null) {
                     String canonical = DnsRecord.canonical(address);
                     String key = canonical.equals(instance.address()) ? instance.address() : canonical;
-                    instances
-                            .computeIfAbsent(key, ignored -> new ArrayList<>(1))
-                            .add(instance);
+                    index.computeIfAbsent(key, ignored -> new ArrayList<>(1)).add(instance);
                 }
             }
         }
-        return instances;
+        return index;
     }
 
     private static Set<String> tags(TableSnapshot snapshot) {

@@ -98,11 +98,10 @@ final class CopyWriter {
         this.fence = fence;
         this.onCaughtUp = onCaughtUp;
         this.queue = new ReconcileQueue(loop, this::reconcile, this::ended);
-        this.mirror = KeyMirror.ofRange(
-                loop,
-                StoreSource.ofPrefix(shared.store.untimed(), prefix),
-                (revision, changes) -> changed(Objects.requireNonNull(stored).apply(changes)),
-                Copies::new);
+        StoreSource keys = StoreSource.ofPrefix(shared.store.untimed(), prefix);
+        KeyMirror.Listener<Change> listener =
+                (revision, changes) -> changed(Objects.requireNonNull(stored).apply(changes));
+        this.mirror = KeyMirror.ofRange(loop, keys, listener, Copies::new);
         mirror.start();
     }
 
@@ -211,8 +210,7 @@ final class CopyWriter {
             return Future.succeededFuture();
         }
         Map<Instance, Long> lost = new LinkedHashMap<>();
-        KeyValue.Range range =
-                new KeyValue.Range(prefix + service + "/", prefix + service + "0", BATCH, false, 0, false);
+        var range = new KeyValue.Range(prefix + service + "/", prefix + service + "0", BATCH, false, 0, false);
         Consumer<Pair> collect = pair -> {
             Instance copy = InstanceRecord.decodeOrNull(
                     InstanceRecord.INSTANCES + pair.key().substring(prefix.length()), pair.value());
@@ -246,10 +244,8 @@ final class CopyWriter {
         List<Op> writes = new ArrayList<>();
         List<Op> dead = new ArrayList<>();
         if (view.exists() && !view.rules().split().isEmpty()) {
-            String rules = ServiceRules.NONE
-                    .withSplit(view.rules().split(), "")
-                    .encode()
-                    .encode();
+            ServiceRules split = ServiceRules.NONE.withSplit(view.rules().split(), "");
+            String rules = split.encode().encode();
             gone.remove(ServiceRules.ID);
             if (!new Copy(digest(rules), null).equals(copies.get(ServiceRules.ID))) {
                 writes.add(new Put(keys + ServiceRules.ID, rules, 0));
@@ -308,12 +304,11 @@ final class CopyWriter {
                     ? put.key().length() + put.value().length()
                     : 0;
         }
-        // A site may use the writes of half an hour in advance.
-
         double costMs = (double) size * HOUR_MS / (double) shared.bytesPerHour();
         if (batch.isEmpty()) {
             done.complete();
         } else if (size > 0 && isAheadBy(HOUR_MS / 2)) {
+            // A site may use the writes of half an hour in advance.
             done.fail(tooFast);
         } else {
             shared.store.txn(fence, batch).onFailure(done::fail).onSuccess(result -> {
@@ -336,15 +331,13 @@ final class CopyWriter {
         Set<String> apply(List<Change> changes) {
             Set<String> affected = new HashSet<>();
             for (Change change : changes) {
-                String[] name = change.pair().key().substring(prefix.length()).split("/", 2);
+                Pair pair = change.pair();
+                String[] name = pair.key().substring(prefix.length()).split("/", 2);
                 if (name.length == 2) {
                     Map<String, Copy> copies = services.computeIfAbsent(name[0], service -> new HashMap<>());
                     int before = copies.size();
-                    copies.compute(
-                            name[1],
-                            (id, old) -> change.deleted()
-                                    ? null
-                                    : new Copy(digest(change.pair().value()), null));
+                    Copy copy = change.deleted() ? null : new Copy(digest(pair.value()), null);
+                    copies.compute(name[1], (id, old) -> copy);
                     instances += name[1].equals(ServiceRules.ID) ? 0 : copies.size() - before;
                     services.remove(name[0], Map.of());
                     affected.add(name[0]);

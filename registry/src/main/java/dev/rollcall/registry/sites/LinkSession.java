@@ -226,9 +226,8 @@ final class LinkSession {
         if (!next.equals(shared.table.directory().links().get(site))) {
             writes.add(new Put(SiteDirectory.LINKS + site, next.encode().encode(), 0));
         }
-        if (!writes.isEmpty()
-                || !content.equals(reported)
-                || (next.phase() == Phase.UP && nowMs - reportedMs >= reportMs)) {
+        boolean due = next.phase() == Phase.UP && nowMs - reportedMs >= reportMs;
+        if (due || !writes.isEmpty() || !content.equals(reported)) {
             writes.add(new Put(
                     SiteLink.REPORTS + site, report.put("sinceMs", currentMs).encode(), 0));
             call = shared.store.txn(fence, writes).onSuccess(written -> {

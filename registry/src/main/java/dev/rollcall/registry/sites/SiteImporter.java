@@ -28,9 +28,9 @@ final class SiteImporter {
     private static final long TRIAL_MS = 10_000;
     private static final long DENIED_MS = 60_000;
 
+    final String site;
     private final SiteImporters shared;
     private final EventLoopExecutor loop;
-    private final String site;
     private final String key;
     private KeyMirror<Change> mirror;
     private @Nullable SiteLink link;

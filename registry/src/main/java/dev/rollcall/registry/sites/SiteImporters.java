@@ -95,9 +95,7 @@ public final class SiteImporters {
             sites.forEach(site -> importers.computeIfAbsent(site, name -> new SiteImporter(this, name)));
         }
         // An importer ends with the definition of its link. It restores a state that was deleted with the instances.
-        importers
-                .entrySet()
-                .removeIf(one -> !sites.contains(one.getKey()) && one.getValue().closeIfUndefined());
+        importers.values().removeIf(one -> !sites.contains(one.site) && one.closeIfUndefined());
         importers.values().forEach(SiteImporter::tick);
         heapBytes =
                 importers.values().stream().mapToLong(SiteImporter::heapBytes).sum();

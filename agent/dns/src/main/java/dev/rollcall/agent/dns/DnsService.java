@@ -10,7 +10,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
-import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +35,8 @@ final class DnsService {
         void send(ByteBuf response, int ttlSeconds);
     }
 
+    private record Request(DnsQuery query, int limit, ByteBuf out, ResponseHandler handler, long startNanos) {}
+
     /**
      * @param forwarder resolves names of other zones; null to refuse them
      * @param fallback resolves names of this zone that have no endpoints here; null for none
@@ -60,46 +61,40 @@ final class DnsService {
      * @param out buffer that the response is appended to
      */
     void handle(DnsQuery query, int limit, ByteBuf out, ResponseHandler handler) {
-        long startNanos = System.nanoTime();
+        Request request = new Request(query, limit, out, handler, System.nanoTime());
         if (fallback != null && isValid(query) && zone.isOfOtherCluster(query.name(), sites.get())) {
-            forward(fallback, query, null, limit, out, handler, startNanos);
+            forward(fallback, request, null);
             return;
         }
         Future<@Nullable DnsAnswer> answer = resolve(query, isStream(limit));
         if (answer.isComplete()) {
-            resolved(query, answer.result(), limit, out, handler, startNanos);
+            resolved(request, answer.result());
         } else {
-            answer.onSuccess(late -> resolved(query, late, limit, out, handler, startNanos));
+            answer.onSuccess(late -> resolved(request, late));
         }
     }
 
-    private void resolved(
-            DnsQuery query,
-            @Nullable DnsAnswer answer,
-            int limit,
-            ByteBuf out,
-            ResponseHandler handler,
-            long startNanos) {
-        boolean forward = forwarder != null && query.recursionDesired();
-        if (answer == null && forward) {
-            forward(Objects.requireNonNull(forwarder), query, null, limit, out, handler, startNanos);
+    private void resolved(Request request, @Nullable DnsAnswer answer) {
+        DnsQuery query = request.query;
+        Forwarder recursor = query.recursionDesired() ? forwarder : null;
+        if (answer == null && recursor != null) {
+            forward(recursor, request, null);
             return;
         }
         if (fallback != null && answer != null && isValid(query) && zone.contains(query.name()) && isUnknown(answer)) {
-            DnsAnswer own = answer.code().equals(DnsResponseCode.NXDOMAIN) ? null : answer;
-            forward(fallback, query, own, limit, out, handler, startNanos);
+            forward(fallback, request, answer.code().equals(DnsResponseCode.NXDOMAIN) ? null : answer);
             return;
         }
         DnsAnswer local = answer == null ? error(query, DnsResponseCode.REFUSED) : answer;
         String host = local.alias();
-        if (host == null || zone.contains(host) || !forward || forwarder == null) {
-            respond(query, local, limit, out, handler, startNanos);
+        if (host == null || zone.contains(host) || recursor == null) {
+            respond(request, local);
             return;
         }
         // Resolve the CNAME here, because stub resolvers do not follow it.
-        forwarder.forward(query.withName(host), isStream(limit), response -> {
+        recursor.forward(query.withName(host), isStream(request.limit), response -> {
             DnsAnswer complete = response == null ? local : local.withAddresses(response);
-            respond(query, complete, limit, out, handler, startNanos);
+            respond(request, complete);
         });
     }
 
@@ -121,36 +116,29 @@ final class DnsService {
     }
 
     /** @param own the answer unless the other server has records; null to pass on any response */
-    private void forward(
-            Forwarder servers,
-            DnsQuery query,
-            @Nullable DnsAnswer own,
-            int limit,
-            ByteBuf out,
-            ResponseHandler handler,
-            long startNanos) {
+    private void forward(Forwarder servers, Request request, @Nullable DnsAnswer own) {
+        DnsQuery query = request.query;
+        ByteBuf out = request.out;
         int start = out.writerIndex();
-        servers.forward(query, isStream(limit), response -> {
+        servers.forward(query, isStream(request.limit), response -> {
             if (response == null || (own != null && response.getShort(response.readerIndex() + ANSWER_COUNT_AT) == 0)) {
-                DnsAnswer answer = own != null ? own : error(query, DnsResponseCode.SERVFAIL);
-                respond(query, answer, limit, out, handler, startNanos);
+                respond(request, own != null ? own : error(query, DnsResponseCode.SERVFAIL));
                 return;
             }
-            Forwarder.write(query, response, limit, out);
+            Forwarder.write(query, response, request.limit, out);
             int code = out.getUnsignedByte(start + 3) & 0xF;
-            metrics.responded(query.type(), DnsResponseCode.valueOf(code), System.nanoTime() - startNanos);
+            metrics.responded(query.type(), DnsResponseCode.valueOf(code), System.nanoTime() - request.startNanos);
             // The records contain their own TTLs, and HTTP caches need none.
-            handler.send(out, 0);
+            request.handler.send(out, 0);
         });
     }
 
-    private void respond(
-            DnsQuery query, DnsAnswer answer, int limit, ByteBuf out, ResponseHandler handler, long startNanos) {
-        if (DnsResponse.write(query, answer, forwarder != null, limit, out)) {
+    private void respond(Request request, DnsAnswer answer) {
+        if (DnsResponse.write(request.query, answer, forwarder != null, request.limit, request.out)) {
             metrics.truncated.increment();
         }
-        metrics.responded(query.type(), answer.code(), System.nanoTime() - startNanos);
-        handler.send(out, answer.ttlSeconds());
+        metrics.responded(request.query.type(), answer.code(), System.nanoTime() - request.startNanos);
+        request.handler.send(request.out, answer.ttlSeconds());
     }
 
     /** Counts a message without a response. */

@@ -25,16 +25,12 @@ public record MovedPrefix(KeyValue store, String shown, String stored) implement
     }
 
     private Range inStore(Range range) {
-        return new Range(
-                inStore(range.from()),
-                inStore(range.to()),
-                range.limit(),
-                range.keysOnly(),
-                range.revision(),
-                range.serializable());
+        String from = inStore(range.from());
+        String to = inStore(range.to());
+        return new Range(from, to, range.limit(), range.keysOnly(), range.revision(), range.serializable());
     }
 
-    private static String endOf(String prefix) {
+    static String endOf(String prefix) {
         int last = prefix.length() - 1;
         return prefix.substring(0, last) + (char) (prefix.charAt(last) + 1);
     }

@@ -49,8 +49,7 @@ public record StoreSource(KeyValue store, List<String> keys, boolean prefix) imp
     public CompletionStage<Sample> sample(Query query) {
         String key = query.key();
         String from = key == null || key.isEmpty() ? keys.get(0) : key;
-        int last = from.length() - 1;
-        String to = key == null ? from.substring(0, last) + (char) (from.charAt(last) + 1) : from + '\0';
+        String to = key == null ? MovedPrefix.endOf(from) : from + '\0';
         return store.sample(new Range(from, to, query.limit(), false, query.revision(), false), query.minModRevision())
                 .map(sample -> new Sample(sample.storeId(), sample.revision(), sample.keys(), versions(sample.pairs())))
                 .recover(this::withoutSample)
@@ -65,10 +64,8 @@ public record StoreSource(KeyValue store, List<String> keys, boolean prefix) imp
         if (cause instanceof KeyValueException refused && refused.isUnimplemented()) {
             return get().map(result -> new Sample(0, result.revision(), Sample.UNKNOWN, List.of()));
         }
-        return Future.failedFuture(
-                cause instanceof KeyValueException refused && refused.isCompacted()
-                        ? new HistoryLostException(String.valueOf(cause.getMessage()))
-                        : cause);
+        boolean compacted = cause instanceof KeyValueException refused && refused.isCompacted();
+        return Future.failedFuture(compacted ? new HistoryLostException(String.valueOf(cause.getMessage())) : cause);
     }
 
     @Override
@@ -99,13 +96,9 @@ public record StoreSource(KeyValue store, List<String> keys, boolean prefix) imp
     @Override
     public Version version(Change change) {
         Pair pair = change.pair();
-        return new Version(
-                pair.key(),
-                change.deleted() ? 0 : pair.createRevision(),
-                pair.modRevision(),
-                pair.lease(),
-                pair.value().hashCode(),
-                pair.value().length());
+        long created = change.deleted() ? 0 : pair.createRevision();
+        String value = pair.value();
+        return new Version(pair.key(), created, pair.modRevision(), pair.lease(), value.hashCode(), value.length());
     }
 
     private record Events(String key, boolean prefix, Handler<Change> handler) implements KeyValue.WatchHandler {

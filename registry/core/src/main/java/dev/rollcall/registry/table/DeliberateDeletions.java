@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeliberateDeletions {
     private static final int MAX_WAITING = 1_000;
-    private static final long CALL_TIMEOUT_MS = 5_000;
     private static final long PAUSE_MS = 1_000;
 
     private final EventLoopExecutor loop;
@@ -83,17 +82,15 @@ final class DeliberateDeletions {
             return;
         }
         waiting.removeIf(deletion -> deletion.loss().equals(next.loss()));
-        loop.withTimeout(CALL_TIMEOUT_MS, hasLeftItsLease(next.event()))
-                .otherwise(false)
-                .onSuccess(deliberate -> {
-                    if (deliberate) {
-                        table.protection().dismiss(next.loss());
-                        table.events().protectionChanged();
-                        loop.run(this::askNext);
-                    } else {
-                        loop.after(PAUSE_MS + store.spreadMs(), this::askNext);
-                    }
-                });
+        loop.timed(hasLeftItsLease(next.event())).otherwise(false).onSuccess(deliberate -> {
+            if (deliberate) {
+                table.protection().dismiss(next.loss());
+                table.events().protectionChanged();
+                loop.run(this::askNext);
+            } else {
+                loop.after(PAUSE_MS + store.spreadMs(), this::askNext);
+            }
+        });
     }
 
     private Future<Boolean> hasLeftItsLease(Pair event) {

@@ -48,6 +48,7 @@ public final class EndpointTable implements Lookup {
     private static final long EXPIRY_CHECK_MS = 1_000;
     private static final long CONFIRM_TIMEOUT_MS = 5_000;
 
+    final HeldServices.Table parts;
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final MassLossProtection protection;
@@ -56,7 +57,6 @@ public final class EndpointTable implements Lookup {
     private final ClientUses uses;
     private final OmissionWatch omissions;
     private final TakenAddresses takenAddresses;
-    private final HeldServices.Table parts;
     private final AtomicInteger firstLookups = new AtomicInteger();
     private final Promise<Void> ready = Promise.promise();
     private final List<Waiter> waiters = new ArrayList<>();
@@ -106,14 +106,12 @@ public final class EndpointTable implements Lookup {
         this.topics = new UpdateNotifier(loop, this::heldView);
         this.uses = new ClientUses(loop.currentTimeMillis());
         this.parts = new HeldServices.Table(loop, store, model, protection, new Events());
-        this.probes = newProbes == null
-                ? null
-                : new SuspectProbes(parts, newProbes, probeIntervalMs, this::isUsed, this::isOutdated);
+        this.probes = newProbes == null ? null : new SuspectProbes(this, newProbes, probeIntervalMs);
         this.scope = new TableScope(parts, topics, null);
         this.omissions = new OmissionWatch(loop, model, () -> scope.relist());
         model.onApplied(new DeliberateDeletions(parts)::applied);
         this.takenAddresses = new TakenAddresses(parts);
-        this.sites = new Sites(this, parts, topics);
+        this.sites = new Sites(this, topics);
     }
 
     private @Nullable ServiceView heldView(String topic) {
@@ -204,7 +202,7 @@ public final class EndpointTable implements Lookup {
 
     /** Returns how often a record was ignored, because it is invalid or exceeds the limits of a registration. */
     public long ignoredRecords() {
-        return model.ignoredRecords();
+        return model.records.ignored();
     }
 
     /** Starts to list and watch, with retries until {@link #close}. */
@@ -310,7 +308,7 @@ public final class EndpointTable implements Lookup {
      */
     @API(status = API.Status.INTERNAL)
     public InstancePages pages(Predicate<String> candidates) {
-        return new InstancePages(loop.onCallersLoop(), store, candidates, model.records.adapter);
+        return new InstancePages(loop.onCallersLoop(), store, candidates, model.records);
     }
 
     /** See {@link TableSnapshot#holdsAll}. Thread-safe. */
@@ -359,7 +357,7 @@ public final class EndpointTable implements Lookup {
     /** Returns the milliseconds since the table was last known to be current. */
     @Override
     public long ageMs() {
-        return scope.currency().ageMs(loop.nanoTime());
+        return scope.currency.ageMs(loop.nanoTime());
     }
 
     /** Returns the error of the last query to the store, which runs every few seconds; null if it succeeded. */
@@ -370,7 +368,7 @@ public final class EndpointTable implements Lookup {
 
     /** Returns the exception of {@link #storeFailure}. */
     public @Nullable Throwable storeError() {
-        return scope.currency().failure();
+        return scope.currency.failure();
     }
 
     /**
@@ -379,13 +377,13 @@ public final class EndpointTable implements Lookup {
      */
     @Override
     public boolean isStale() {
-        return !scope.currency().isConfirmed();
+        return !scope.currency.isConfirmed();
     }
 
     /** Whether the table may lack recent changes: it {@link #isStale}, or the store does not respond. */
     @Override
     public boolean isOutdated() {
-        return scope.currency().isOutdated(loop.nanoTime());
+        return scope.currency.isOutdated(loop.nanoTime());
     }
 
     /**
@@ -550,9 +548,10 @@ public final class EndpointTable implements Lookup {
         }
     }
 
-    private boolean isUsed(String service) {
+    /** Whether clients of this agent use a service. */
+    boolean isUsed(String service) {
         // The clients of a whole site use what its importer holds.
-        return onChange != null || topics.hasSubscribers(service) || model.isLookedUp(service);
+        return onChange != null || topics.hasSubscribers(service) || model.losses.isLookedUp(service);
     }
 
     void publish(Set<String> services, boolean reset) {
@@ -601,7 +600,6 @@ public final class EndpointTable implements Lookup {
     @Override
     public Future<Void> confirm() {
         var oneKey = new KeyValue.Range(InstanceRecord.INSTANCES, InstanceRecord.INSTANCES + "\0", 1, true, 0, false);
-        return loop.call(() -> loop.withTimeout(CONFIRM_TIMEOUT_MS, store.range(oneKey)))
-                .mapEmpty();
+        return loop.call(() -> loop.timed(store.range(oneKey))).mapEmpty();
     }
 }

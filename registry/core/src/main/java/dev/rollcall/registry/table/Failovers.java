@@ -69,6 +69,7 @@ final class Failovers {
         if (rule.to().isEmpty() || (before.isEmpty() && !isShort(local, rule))) {
             return local.withFailover(Map.of());
         }
+        long latestMs = nowMs + rule.returnAfter().toMillis();
         Map<Use, Long> uses = new HashMap<>();
         Map<String, ServiceView> lists = new HashMap<>();
         // The instances of a site whose link is lost are probably unreachable too.
@@ -78,15 +79,13 @@ final class Failovers {
             List<ServiceView> added = new ArrayList<>();
             long endpoints = count(local, tag);
             for (String site : sites) {
-                long leavesMs = Math.min(
-                        before.getOrDefault(new Use(tag, site), nowMs),
-                        nowMs + rule.returnAfter().toMillis());
+                Use use = new Use(tag, site);
+                long leavesMs = Math.min(before.getOrDefault(use, nowMs), latestMs);
                 boolean needed = endpoints < rule.below();
-                ServiceView other = needed || (leavesMs > nowMs && !isLost.test(site))
-                        ? endpointsAt(site, local.name(), tag)
-                        : null;
+                boolean stays = needed || (leavesMs > nowMs && !isLost.test(site));
+                ServiceView other = stays ? endpointsAt(site, local.name(), tag) : null;
                 if (other != null && other.exists()) {
-                    uses.put(new Use(tag, site), needed ? NEEDED : leavesMs);
+                    uses.put(use, needed ? NEEDED : leavesMs);
                     added.add(other);
                     endpoints += other.endpoints().size();
                 }

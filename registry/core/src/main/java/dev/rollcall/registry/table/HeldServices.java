@@ -16,14 +16,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The single services of a table, each with a {@link TableFeed}. It drops those that are not used, and probes the store once
- * for all. The table is as current as its oldest service. Confined to its loop, except as a {@link Currency}.
+ * for all. The table is as current as its oldest service. Confined to its loop.
  */
-final class HeldServices implements Currency {
+final class HeldServices {
     /** Limit of the services; pinned ones and those with subscribers are held beyond it. */
     static final int MAX_SERVICES = 1_000;
 
@@ -41,12 +40,10 @@ final class HeldServices implements Currency {
     private final TableModel model;
     private final RetryQueue retries;
     private final ServiceUses uses;
-    private final Predicate<String> isNeeded;
-    private final Runnable namesChanged;
+    private final TableScope scope;
     /** The next one to be audited comes first. */
     private final Map<String, Held> services = new LinkedHashMap<>();
 
-    private volatile Currency currency;
     private @Nullable Held audited;
     private long timer = -1;
     private long auditNanos;
@@ -72,17 +69,14 @@ final class HeldServices implements Currency {
         void protectionChanged();
     }
 
-    /** @param isNeeded whether a service is held without lookups */
-    HeldServices(Table table, Currency earlier, ServiceUses uses, Predicate<String> isNeeded, Runnable namesChanged) {
+    HeldServices(Table table, TableScope scope, ServiceUses uses) {
         this.table = table;
         this.loop = table.loop();
         this.model = table.model();
         this.retries = new RetryQueue(loop, () -> 0);
         this.uses = uses;
-        this.isNeeded = isNeeded;
-        this.namesChanged = namesChanged;
+        this.scope = scope;
         this.generation = model.snapshot().version().generation();
-        this.currency = new Fixed(earlier.isConfirmed(), earlier.currentNanos(), earlier.failure());
     }
 
     /** Follows these services until they are unused, also if the store has no quorum. */
@@ -128,7 +122,7 @@ final class HeldServices implements Currency {
     /** Returns the services that are worth holding after a restart. */
     Set<String> names() {
         Set<String> names = new HashSet<>(services.keySet());
-        names.removeIf(name -> name.equals(NONE) || (isEmpty(name) && !isNeeded.test(name)));
+        names.removeIf(name -> name.equals(NONE) || (isEmpty(name) && !scope.isNeeded(name)));
         return names;
     }
 
@@ -153,19 +147,8 @@ final class HeldServices implements Currency {
         all.forEach(held -> held.close("the table is closed"));
     }
 
-    @Override
-    public boolean isConfirmed() {
-        return currency.isConfirmed();
-    }
-
-    @Override
-    public long currentNanos() {
-        return currency.currentNanos();
-    }
-
-    @Override
-    public @Nullable Throwable failure() {
-        return currency.failure();
+    boolean isOutdated() {
+        return scope.currency.isOutdated(loop.nanoTime());
     }
 
     private void tick() {
@@ -173,7 +156,7 @@ final class HeldServices implements Currency {
         long nowMs = loop.monotonicMs();
         uses.advance(nowMs);
         // A service that is dropped during an outage could not be loaded again.
-        boolean outdated = isOutdated(loop.nanoTime());
+        boolean outdated = isOutdated();
         wasOutdated |= outdated;
         for (Held held : List.copyOf(services.values())) {
             if (outdated || !held.isDroppable()) {
@@ -183,9 +166,8 @@ final class HeldServices implements Currency {
             }
         }
         long sinceAuditMs = (loop.nanoTime() - auditNanos) / 1_000_000;
-        if (outdated
-                || ageMs(loop.nanoTime()) > CONFIRMED_MS
-                || sinceAuditMs >= 2 * table.store().spreadMs()) {
+        boolean due = sinceAuditMs >= 2 * table.store().spreadMs();
+        if (outdated || due || scope.currency.ageMs(loop.nanoTime()) > CONFIRMED_MS) {
             audit(outdated);
         }
     }
@@ -220,7 +202,7 @@ final class HeldServices implements Currency {
         uses.forget(held.name);
         model.drop(held.name);
         held.close(reason);
-        namesChanged.run();
+        scope.saveNames();
         refreshSoon();
     }
 
@@ -232,9 +214,8 @@ final class HeldServices implements Currency {
         while (services.size() > MAX_SERVICES + 1
                 || model.isNearLimit(model.usage().bytes() + (long) services.size() * FEED_BYTES)) {
             List<Held> unused = services.values().stream()
-                    .filter(held -> held != except
-                            && held.isDroppable()
-                            && held.loaded.future().succeeded())
+                    .filter(held -> held != except && held.isDroppable())
+                    .filter(held -> held.loaded.future().succeeded())
                     .toList();
             long bytes = unused.stream()
                     .mapToLong(held -> FEED_BYTES + model.bytesOf(held.name))
@@ -274,8 +255,8 @@ final class HeldServices implements Currency {
                 failure = failure == null ? held.feed.failure() : failure;
             }
         }
-        currency = new Fixed(confirmed, oldestNanos, failure);
-        boolean outdated = isOutdated(loop.nanoTime());
+        scope.currency = new Currency.Fixed(confirmed, oldestNanos, failure);
+        boolean outdated = isOutdated();
         boolean back = wasOutdated && !outdated;
         wasOutdated = outdated;
         if (loaded && (back || !announced)) {
@@ -297,13 +278,13 @@ final class HeldServices implements Currency {
             this.name = name;
             this.lasting = lasting;
             boolean known = name.equals(NONE) || model.snapshot().holds(name);
-            Currency earlier = known ? currency : new Fixed(false, loop.nanoTime(), null);
+            Currency earlier = known ? scope.currency : new Currency.Fixed(false, loop.nanoTime(), null);
             this.feed = new TableFeed(table, name, earlier, this);
             feed.mirror.retryingIn(retries);
         }
 
         boolean isDroppable() {
-            return !name.equals(NONE) && !isNeeded.test(name);
+            return !name.equals(NONE) && !scope.isNeeded(name);
         }
 
         @Override
@@ -312,7 +293,7 @@ final class HeldServices implements Currency {
                 generation = model.snapshot().version().generation();
                 services.values().stream().filter(other -> other != this).forEach(other -> other.feed.start(false));
             }
-            namesChanged.run();
+            scope.saveNames();
             refreshSoon();
             updated(changed, true);
             loaded.tryComplete();
@@ -327,7 +308,7 @@ final class HeldServices implements Currency {
             ServiceView view = model.snapshot().view(name);
             if (empty != view.instances().isEmpty()) {
                 empty = !empty;
-                namesChanged.run();
+                scope.saveNames();
             }
             if (view.isProtected() && confirmation == null) {
                 awaitConfirmation(feed.revision());

@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.apiguardian.api.API;
 
@@ -31,7 +30,7 @@ public final class InstancePages {
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final Predicate<String> candidates;
-    private final BiFunction<String, Instance, Instance> adapter;
+    private final RecordReader records;
     private final Map<String, ServiceRules> failovers = new HashMap<>();
     private String from = InstanceRecord.INSTANCES;
     private long revision;
@@ -41,20 +40,11 @@ public final class InstancePages {
 
     private boolean more = true;
 
-    InstancePages(
-            EventLoopExecutor loop,
-            KeyValue store,
-            Predicate<String> candidates,
-            BiFunction<String, Instance, Instance> adapter) {
-        this.adapter = adapter;
+    InstancePages(EventLoopExecutor loop, KeyValue store, Predicate<String> candidates, RecordReader records) {
+        this.records = records;
         this.loop = loop;
         this.store = store;
         this.candidates = candidates;
-    }
-
-    /** Returns the range of the instance records from a key on. */
-    static KeyValue.Range range(String from, int limit, boolean keysOnly, long revision) {
-        return new KeyValue.Range(from, END, limit, keysOnly, revision, false);
     }
 
     /** Returns the rules of failover on the pages so far, by service. */
@@ -68,7 +58,8 @@ public final class InstancePages {
 
     /** Fails with {@link Lookup.NotLoadedException}. */
     public Future<List<ServiceView>> next() {
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.range(range(from, PAGE_KEYS, false, revision)))
+        KeyValue.Range rest = new KeyValue.Range(from, END, PAGE_KEYS, false, revision, false);
+        return loop.withTimeout(CALL_TIMEOUT_MS, store.range(rest))
                 .recover(cause -> Future.failedFuture(new Lookup.NotLoadedException("the services", cause)))
                 .map(page -> {
                     List<Pair> pairs = page.pairs();
@@ -97,7 +88,7 @@ public final class InstancePages {
                     candidates.test(pair.value()) ? InstanceRecord.decodeOrNull(pair.key(), pair.value()) : null;
             if (instance != null) {
                 services.computeIfAbsent(instance.service(), name -> new ArrayList<>())
-                        .add(adapter.apply(pair.value(), instance));
+                        .add(records.adapter.apply(pair.value(), instance));
             }
         }
         List<ServiceView> views = new ArrayList<>();

@@ -19,8 +19,6 @@ final class LossConfirmation {
     /** Agents that list the instances later than this have no suspects left from before the confirmation. */
     private static final long LEASE_SECONDS = MassLossProtection.SUSPECT_MS / 1_000;
 
-    private static final long CALL_TIMEOUT_MS = 5_000;
-
     private LossConfirmation() {}
 
     /**
@@ -30,7 +28,7 @@ final class LossConfirmation {
     static Future<Boolean> isKnown(EventLoopExecutor loop, KeyValue store, String service) {
         Future<Boolean> known = hasKeys(store, InstanceRecord.INSTANCES + service)
                 .compose(found -> found ? Future.succeededFuture(true) : hasKeys(store, "rollcall/history/" + service));
-        return loop.withTimeout(CALL_TIMEOUT_MS, known.otherwise(true));
+        return loop.timed(known.otherwise(true));
     }
 
     private static Future<Boolean> hasKeys(KeyValue store, String parent) {
@@ -44,10 +42,9 @@ final class LossConfirmation {
         JsonObject json = JsonObject.of(
                 "lossConfirmed", Instant.ofEpochMilli(loop.currentTimeMillis()).toString());
         String value = (user.isEmpty() ? json : json.put("user", InstanceUsers.truncated(user))).encode();
-        return loop.withTimeout(CALL_TIMEOUT_MS, store.grant(LEASE_SECONDS)).compose(lease -> {
+        return loop.timed(store.grant(LEASE_SECONDS)).compose(lease -> {
             Put write = new Put(InstanceRecord.INSTANCES + service, value, lease.leaseId());
-            return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(List.of(), List.of(write), List.of()))
-                    .map(KeyValue.TxnResult::revision);
+            return loop.timed(store.txn(List.of(), List.of(write), List.of())).map(KeyValue.TxnResult::revision);
         });
     }
 }

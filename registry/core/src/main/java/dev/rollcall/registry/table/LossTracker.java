@@ -67,11 +67,6 @@ final class LossTracker {
         }
     }
 
-    /** Handles a key below the prefix of instance records that has no instance id. */
-    void otherKeyWritten(String key) {
-        protection.confirmed(key.substring(InstanceRecord.INSTANCES.length()));
-    }
-
     /**
      * Decides about the services that have lost instances.
      *

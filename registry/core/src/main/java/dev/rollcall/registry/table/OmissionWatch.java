@@ -59,9 +59,7 @@ final class OmissionWatch {
                     model.title(),
                     snapshot.omittedInstances(),
                     model.maxBytes(),
-                    snapshot.omissions().services().stream()
-                            .limit(NAMED_SERVICES)
-                            .toList());
+                    snapshot.incompleteServices().stream().limit(NAMED_SERVICES).toList());
         }
         if (checks >= nextList && model.isListUseful()) {
             nextList = checks + CHECKS_BETWEEN_LISTS;

@@ -50,10 +50,8 @@ final class RecordReader {
         } catch (InvalidServiceException invalid) {
             ignored.incrementAndGet();
             String message = String.valueOf(invalid.getMessage());
-            LOG.warn(
-                    "{}: ignoring an instance: {}",
-                    title,
-                    message.length() > MAX_MESSAGE ? message.substring(0, MAX_MESSAGE) + "..." : message);
+            String shown = message.length() > MAX_MESSAGE ? message.substring(0, MAX_MESSAGE) + "..." : message;
+            LOG.warn("{}: ignoring an instance: {}", title, shown);
             return null;
         }
     }

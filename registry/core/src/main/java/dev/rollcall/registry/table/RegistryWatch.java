@@ -66,8 +66,8 @@ final class RegistryWatch implements KeyMirror.Listener<Change> {
     }
 
     private void readNames(String from, Promise<Void> read) {
-        loop.withTimeout(CALL_TIMEOUT_MS, store.range(InstancePages.range(from, PAGE_KEYS, true, 0)))
-                .onComplete(page -> addNames(page, read), read::fail);
+        KeyValue.Range rest = new KeyValue.Range(from, InstancePages.END, PAGE_KEYS, true, 0, false);
+        loop.withTimeout(CALL_TIMEOUT_MS, store.range(rest)).onComplete(page -> addNames(page, read), read::fail);
     }
 
     private void addNames(KeyValue.Page page, Promise<Void> read) {

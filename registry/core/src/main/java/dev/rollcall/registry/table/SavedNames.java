@@ -10,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -43,13 +42,11 @@ final class SavedNames {
 
     private static Set<String> read(Path file) {
         try (InputStream in = Files.newInputStream(file)) {
-            List<String> lines = new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8)
-                    .lines()
-                    .toList();
-            if (!lines.stream().allMatch(DnsLabel::isLegal)) {
+            String text = new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
+            if (!text.lines().allMatch(DnsLabel::isLegal)) {
                 LOG.warn("ignoring the lines of {} that are no service names", file);
             }
-            return lines.stream()
+            return text.lines()
                     .filter(DnsLabel::isLegal)
                     .limit(HeldServices.MAX_SERVICES)
                     .collect(Collectors.toSet());

@@ -24,8 +24,7 @@ final class ServiceLosses {
     /** Endpoints that were in the store at the last loss. */
     int endpoints;
 
-    private final String service;
-    private final String where;
+    private final String title;
     private int suspects;
     private int returned;
     private int removed;
@@ -90,8 +89,7 @@ final class ServiceLosses {
     }
 
     ServiceLosses(String service, String site) {
-        this.where = site.isEmpty() ? "" : " (at the site " + site + ")";
-        this.service = service;
+        this.title = site.isEmpty() ? service : service + " (at the site " + site + ")";
     }
 
     /** Returns how long a loss counts as recent. */
@@ -122,7 +120,7 @@ final class ServiceLosses {
         if (suspects == 0 && logged) {
             LOG.info(
                     "{}: protection has ended: {} instances are registered again, {} were removed",
-                    service + where,
+                    title,
                     returned,
                     removed);
         }
@@ -141,11 +139,11 @@ final class ServiceLosses {
         LOG.warn(
                 "{}: {} of {} instances lost their lease within {} s; keeping them as suspect for up to {}m;"
                         + " if they are really gone: rollcall services confirm {}",
-                service + where,
+                title,
                 suspects,
                 suspects + endpoints,
                 windowMs / 1_000,
                 MassLossProtection.SUSPECT_MS / 60_000,
-                service + where);
+                title);
     }
 }

@@ -24,10 +24,8 @@ final class ServiceUses {
     boolean touch(String service) {
         Long last = lastUse.get(service);
         long now = nowMs;
-        if (last == null ? lastUse.size() < maxServices : last != now) {
-            return lastUse.put(service, now) == null;
-        }
-        return false;
+        boolean writes = last == null ? lastUse.size() < maxServices : last != now;
+        return writes && lastUse.put(service, now) == null;
     }
 
     /** Later uses count as more recent than all before. */

@@ -139,21 +139,21 @@ public record ServiceView(
 
     /** The sum of the weights stays, so that the split does not change the share of the whole list beside others. */
     private List<Instance> withSharesAsWeights() {
-        double own = instances.stream()
-                .filter(Instance::isEndpoint)
-                .mapToDouble(Instance::effectiveWeight)
-                .sum();
-        double scale = Math.min(
-                1,
-                own / endpoints.stream().mapToDouble(Instance::effectiveWeight).sum());
+        if (rules.split().isEmpty()) {
+            return instances;
+        }
+        double own = weightOf(instances.stream().filter(Instance::isEndpoint));
+        double scale = Math.min(1, own / weightOf(endpoints.stream()));
         Stream<Instance> scaled = endpoints.stream()
                 .map(one -> one.toBuilder()
                         .weight((int) Math.max(1, Math.round(one.weight() * scale)))
                         .build());
-        return rules.split().isEmpty()
-                ? instances
-                : Stream.concat(scaled, instances.stream().filter(one -> !one.isEndpoint()))
-                        .toList();
+        return Stream.concat(scaled, instances.stream().filter(one -> !one.isEndpoint()))
+                .toList();
+    }
+
+    private static double weightOf(Stream<Instance> some) {
+        return some.mapToDouble(Instance::effectiveWeight).sum();
     }
 
     /** Returns the name as the first instance that has one has registered it; otherwise the label, {@link #name}. */

@@ -98,53 +98,43 @@ final class SiteLookup implements Lookup {
 
     @Override
     public Subscription observe(String service, EndpointListener listener) {
-        Follower follower = new Follower(service, new Subscriber(sites.loop.caller(), listener));
+        Subscriber subscriber = new Subscriber(sites.loop.caller(), listener);
+        List<Subscription> subscriptions = new ArrayList<>();
+        Runnable follow = () -> resubscribe(service, subscriber, subscriptions);
         sites.loop.run(() -> {
-            sites.listeners.add(follower);
-            follower.run();
+            sites.listeners.add(follow);
+            follow.run();
         });
         return () -> {
-            follower.subscriber.close();
+            subscriber.close();
             sites.loop.run(() -> {
-                sites.listeners.remove(follower);
-                follower.subscriptions.forEach(Subscription::close);
+                sites.listeners.remove(follow);
+                subscriptions.forEach(Subscription::close);
             });
         };
     }
 
-    /** Subscribes to the tables that the name stands for. Confined to their loop. */
-    private final class Follower implements Runnable {
-        final List<Subscription> subscriptions = new ArrayList<>();
-        final Subscriber subscriber;
-        private final String service;
-
-        Follower(String service, Subscriber subscriber) {
-            this.service = service;
-            this.subscriber = subscriber;
+    /** Subscribes to the tables that the name stands for, on their loop. */
+    private void resubscribe(String service, Subscriber subscriber, List<Subscription> subscriptions) {
+        subscriptions.forEach(Subscription::close);
+        subscriptions.clear();
+        // An unknown site has its empty list as soon as the local table is ready.
+        for (String site : parts().isEmpty() ? List.of("") : parts()) {
+            EndpointTable table = Objects.requireNonNullElse(sites.open(site), local);
+            subscriptions.add(table.observe(service, (view, reset) -> offer(service, subscriber, reset)));
         }
+    }
 
-        @Override
-        public void run() {
-            subscriptions.forEach(Subscription::close);
-            subscriptions.clear();
-            // An unknown site has its empty list as soon as the local table is ready.
-            for (String site : parts().isEmpty() ? List.of("") : parts()) {
-                EndpointTable table = Objects.requireNonNullElse(sites.open(site), local);
-                subscriptions.add(table.observe(service, (view, reset) -> offer(reset)));
-            }
-        }
-
-        /** While one list is being loaded the others can change, so they are read again. */
-        private void offer(boolean reset) {
-            Future<Found> found = inspect(service);
-            if (found.succeeded()) {
-                subscriber.offer(found.result().view(), reset);
-            } else if (!found.isComplete()) {
-                found.onSuccess(loaded -> {
-                    Future<Found> again = inspect(service);
-                    subscriber.offer((again.succeeded() ? again.result() : loaded).view(), true);
-                });
-            }
+    /** While one list is being loaded the others can change, so they are read again. */
+    private void offer(String service, Subscriber subscriber, boolean reset) {
+        Future<Found> found = inspect(service);
+        if (found.succeeded()) {
+            subscriber.offer(found.result().view(), reset);
+        } else if (!found.isComplete()) {
+            found.onSuccess(loaded -> {
+                Future<Found> again = inspect(service);
+                subscriber.offer((again.succeeded() ? again.result() : loaded).view(), true);
+            });
         }
     }
 

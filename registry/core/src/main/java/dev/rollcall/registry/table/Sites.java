@@ -42,7 +42,6 @@ public final class Sites {
     /** They run on the loop when a link or the name of this site has changed. */
     final Set<Runnable> listeners = new LinkedHashSet<>();
 
-    private final HeldServices.Table parts;
     private final TableModel model;
     private final UpdateNotifier topics;
     private final Failovers failovers = new Failovers(this::copiesOf, site -> lagMs(site) > 0);
@@ -61,11 +60,10 @@ public final class Sites {
     private boolean denied;
     private boolean closed;
 
-    Sites(EndpointTable local, HeldServices.Table parts, UpdateNotifier topics) {
+    Sites(EndpointTable local, UpdateNotifier topics) {
         this.local = local;
-        this.parts = parts;
-        this.loop = parts.loop();
-        this.model = parts.model();
+        this.loop = local.parts.loop();
+        this.model = local.parts.model();
         this.topics = topics;
         this.all = new SiteLookup(this, SiteDirectory.ALL);
         model.failOverWith(view -> closed ? view : failovers.apply(view, ruleOf(view), loop.monotonicMs()));
@@ -119,18 +117,13 @@ public final class Sites {
     public @Nullable LinkState link(String site) {
         LinkState stored = model.directory().links().get(site);
         long sinceMs = withoutImporterSinceMs.getOrDefault(site, Long.MAX_VALUE);
-        if (stored == null
-                || loop.currentTimeMillis() - sinceMs < ELECTION_MS
-                || !stored.problem().isEmpty()) {
+        boolean inTime = loop.currentTimeMillis() - sinceMs < ELECTION_MS;
+        if (stored == null || inTime || !stored.problem().isEmpty()) {
             return stored;
         }
-
-        boolean wasUp = stored.phase() == LinkState.Phase.UP;
-        return new LinkState(
-                wasUp ? LinkState.Phase.LOST : stored.phase(),
-                wasUp ? sinceMs : stored.sinceMs(),
-                LinkState.NO_IMPORTER,
-                stored.incomplete());
+        return stored.phase() == LinkState.Phase.UP
+                ? new LinkState(LinkState.Phase.LOST, sinceMs, LinkState.NO_IMPORTER, stored.incomplete())
+                : new LinkState(stored.phase(), stored.sinceMs(), LinkState.NO_IMPORTER, stored.incomplete());
     }
 
     /** Returns how long ago the stored copies of a site were last current; 0 while its link is up. */
@@ -170,10 +163,9 @@ public final class Sites {
     @Nullable
     EndpointTable open(String site) {
         if (!closed && !tables.containsKey(site) && model.directory().links().containsKey(site)) {
-            KeyValue copies = new MovedPrefix(parts.store(), InstanceRecord.INSTANCES, SiteCopy.prefix(site));
-            EndpointTable table = new EndpointTable(loop, copies, null, 0)
-                    .withMaxBytes(bytesPerSite())
-                    .onDemand(scope);
+            KeyValue copies = new MovedPrefix(local.parts.store(), InstanceRecord.INSTANCES, SiteCopy.prefix(site));
+            EndpointTable table = new EndpointTable(loop, copies, null, 0);
+            table.withMaxBytes(bytesPerSite()).onDemand(scope);
             table.ofSite(site, (value, decoded) -> SiteCopy.decode(site, value, decoded), this::refresh);
             tables.put(site, table);
             table.start();
@@ -213,15 +205,14 @@ public final class Sites {
 
     /** Whether a list is empty only until copies are loaded. A gateway would drop its endpoints for that moment. */
     boolean withholds(ServiceView view) {
-        if (ruleOf(view).to().isEmpty()) {
+        Failover rule = ruleOf(view);
+        if (rule.to().isEmpty()) {
             return false;
         }
         withCopies(model.snapshot().find(view.name()));
-        boolean waits = Failovers.isShort(view, ruleOf(view))
+        boolean waits = Failovers.isShort(view, rule)
                 && view.failover().isEmpty()
-                && ruleOf(view).to().stream()
-                        .map(this::open)
-                        .anyMatch(table -> table != null && table.isLoading(view.name()));
+                && rule.to().stream().map(this::open).anyMatch(table -> table != null && table.isLoading(view.name()));
         if (waits) {
             withheld.add(view.name());
         }
@@ -244,9 +235,8 @@ public final class Sites {
         }
         Set<String> names = directory.links().keySet();
         names.forEach(site -> withoutImporterSinceMs.putIfAbsent(site, loop.currentTimeMillis()));
-        withoutImporterSinceMs
-                .keySet()
-                .removeIf(site -> !names.contains(site) || directory.importers().containsKey(site));
+        withoutImporterSinceMs.keySet().retainAll(names);
+        withoutImporterSinceMs.keySet().removeAll(directory.importers().keySet());
         List<?> now = List.of(
                 directory.own(),
                 directory.defaults(),
@@ -283,7 +273,7 @@ public final class Sites {
             }
         });
         // Thousands of agents follow only the sites that their clients use.
-        if (parts.store().spreadMs() == 0 && !scope.always()) {
+        if (local.parts.store().spreadMs() == 0 && !scope.always()) {
             names.forEach(this::open);
         }
     }

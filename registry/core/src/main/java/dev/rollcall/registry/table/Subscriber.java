@@ -25,7 +25,7 @@ final class Subscriber {
         Delivery undelivered =
                 pending.getAndUpdate(before -> new Delivery(view, reset || (before != null && before.reset())));
         if (undelivered == null) {
-            context.execute(() -> deliver());
+            context.execute(this::deliver);
         }
     }
 

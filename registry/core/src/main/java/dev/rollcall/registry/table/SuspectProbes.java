@@ -8,9 +8,7 @@ import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Instance;
 import java.util.Comparator;
 import java.util.PriorityQueue;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +25,7 @@ final class SuspectProbes {
     private final EventLoopExecutor loop;
     private final Function<EventLoopExecutor, Probes> newProbes;
     private final long intervalMs;
-    private final Predicate<String> isUsed;
-    private final BooleanSupplier isOutdated;
+    private final EndpointTable owner;
     private final PriorityQueue<Target> queue = new PriorityQueue<>(Comparator.comparingLong(Target::dueMs));
     private @Nullable Probes probes;
     private int running;
@@ -37,22 +34,12 @@ final class SuspectProbes {
 
     private record Target(Instance instance, long dueMs) {}
 
-    /**
-     * @param isUsed whether clients of this agent use a service
-     * @param isOutdated whether this agent has lost the store, so that a failed probe may be its own failure
-     */
-    SuspectProbes(
-            HeldServices.Table table,
-            Function<EventLoopExecutor, Probes> newProbes,
-            long intervalMs,
-            Predicate<String> isUsed,
-            BooleanSupplier isOutdated) {
-        this.table = table;
+    SuspectProbes(EndpointTable owner, Function<EventLoopExecutor, Probes> newProbes, long intervalMs) {
+        this.owner = owner;
+        this.table = owner.parts;
         this.loop = table.loop();
         this.newProbes = newProbes;
         this.intervalMs = intervalMs;
-        this.isUsed = isUsed;
-        this.isOutdated = isOutdated;
     }
 
     /** Adds a suspect. One without a port cannot be probed, and so remains a suspect. */
@@ -90,7 +77,7 @@ final class SuspectProbes {
             if (!table.protection().isSuspect(suspect)) {
                 continue;
             }
-            if (isUsed.test(suspect.service())) {
+            if (owner.isUsed(suspect.service())) {
                 probe(suspect);
             } else {
                 queue.add(next(suspect));
@@ -109,7 +96,8 @@ final class SuspectProbes {
             if (closed) {
                 return;
             }
-            boolean doubtful = result.outcome() == Outcome.FAIL && isOutdated.getAsBoolean();
+            // If this agent has lost the store, a failed probe may be its own failure.
+            boolean doubtful = result.outcome() == Outcome.FAIL && owner.isOutdated();
             table.protection().probed(suspect, doubtful ? Outcome.INCONCLUSIVE : result.outcome());
             table.events().protectionChanged();
             queue.add(next(suspect));

@@ -10,6 +10,7 @@ import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Scan;
+import io.vertx.core.Future;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -165,28 +166,24 @@ final class TableFeed implements Currency {
         }
         TableModel.Load load = model.load(service, true);
         staleLoad = load;
-        loop.withTimeout(
-                        STALE_LIST_TIMEOUT_MS,
-                        store.scan(prefix, true, page -> loop.run(() -> add(load, page.stream()))))
-                .onComplete(result -> {
-                    if (closed || confirmed) {
-                        load.cancel();
-                        return;
-                    }
-                    staleLoad = null;
-                    if (result.succeeded() && !load.isCancelled()) {
-                        applyStale(load, result.result(), askedNanos);
-                    } else {
-                        LOG.debug(
-                                "{}: cannot list instances without a quorum: {}",
-                                model.title(),
-                                String.valueOf(result.cause()));
-                    }
-                    if (service != null || result.failed()) {
-                        load.cancel();
-                    }
-                    loop.after(result.succeeded() ? STALE_LIST_INTERVAL_MS : STALE_LIST_DELAY_MS, this::listStale);
-                });
+        Future<Scan> scan = store.scan(prefix, true, page -> loop.run(() -> add(load, page.stream())));
+        loop.withTimeout(STALE_LIST_TIMEOUT_MS, scan).onComplete(result -> {
+            if (closed || confirmed) {
+                load.cancel();
+                return;
+            }
+            staleLoad = null;
+            if (result.succeeded() && !load.isCancelled()) {
+                applyStale(load, result.result(), askedNanos);
+            } else {
+                String reason = String.valueOf(result.cause());
+                LOG.debug("{}: cannot list instances without a quorum: {}", model.title(), reason);
+            }
+            if (service != null || result.failed()) {
+                load.cancel();
+            }
+            loop.after(result.succeeded() ? STALE_LIST_INTERVAL_MS : STALE_LIST_DELAY_MS, this::listStale);
+        });
     }
 
     /** Applies a list of one member, unless it is older than the list of the previous member. */

@@ -42,7 +42,7 @@ final class TableModel {
     private static final Logger LOG = LoggerFactory.getLogger(TableModel.class);
 
     private final MassLossProtection protection;
-    private final LossTracker losses;
+    final LossTracker losses;
     final RecordReader records = new RecordReader();
     private final ServiceViews views = new ServiceViews();
     private TableSpace space = new TableSpace();
@@ -115,12 +115,7 @@ final class TableModel {
 
     /** Returns the memory that the stored instances of a service would take if they shared no texts. */
     long bytesOf(String service) {
-        return space.shares().of(service);
-    }
-
-    /** Returns how often an invalid record was read. Thread-safe. */
-    long ignoredRecords() {
-        return records.ignored();
+        return space.shares.of(service);
     }
 
     /** Whether records were left out that a new list would add, or that no longer exist. */
@@ -145,10 +140,8 @@ final class TableModel {
 
     /** Takes back the memory that the lost instances of a larger service have borrowed from the stored ones. */
     private void reclaim(String service, long neededBytes) {
-        protection.giveWay(
-                service,
-                space.shares().of(service) + neededBytes,
-                () -> neededBytes <= spareBytes() || protection.bytes() <= maxBytes / 4);
+        long share = bytesOf(service) + neededBytes;
+        protection.giveWay(service, share, () -> neededBytes <= spareBytes() || protection.bytes() <= maxBytes / 4);
     }
 
     /** Finds memory to keep an instance that has lost its record, or returns false. Large ones get a quarter of it. */
@@ -183,8 +176,8 @@ final class TableModel {
         private final Map<String, Long> indexes = new HashMap<>();
         /** The listed instances whose deletion would be no loss. */
         private final Set<Instance> neverLost = Collections.newSetFromMap(new IdentityHashMap<>());
-        /** Keys without an id that were written after the current content. */
-        private final List<String> otherKeys = new ArrayList<>();
+        /** Services whose {@link LossConfirmation} was written after the current content. */
+        private final List<String> confirmed = new ArrayList<>();
 
         private final @Nullable String service;
         private final boolean stale;
@@ -226,7 +219,7 @@ final class TableModel {
             listed.clear();
             indexes.clear();
             neverLost.clear();
-            otherKeys.clear();
+            confirmed.clear();
         }
 
         boolean isCancelled() {
@@ -243,9 +236,9 @@ final class TableModel {
                 return;
             }
             if (name == null) {
-                boolean known = views.has(pair.key().substring(InstanceRecord.INSTANCES.length()));
-                if (known && pair.modRevision() > snapshot.revision()) {
-                    otherKeys.add(pair.key());
+                String other = pair.key().substring(InstanceRecord.INSTANCES.length());
+                if (views.has(other) && pair.modRevision() > snapshot.revision()) {
+                    confirmed.add(other);
                 }
             } else if (ServiceRules.serviceOf(pair.key()) != null) {
                 listedRules.put(name.service(), records.decodeRules(name.service(), pair));
@@ -284,8 +277,7 @@ final class TableModel {
             long reserve = spareBytes() / 8;
             boolean takesReserve = needed > spareBytes() - reserve && changedBytes > reserve;
             return needed <= spareBytes()
-                    && (!takesReserve
-                            || (listedSpace.shares().of(name) <= maxBytes / 8 && !listedSpace.isLargest(name)));
+                    && (!takesReserve || (listedSpace.shares.of(name) <= maxBytes / 8 && !listedSpace.isLargest(name)));
         }
 
         private void remove(Instance displaced) {
@@ -423,7 +415,7 @@ final class TableModel {
     /** Compares a list with the current content. */
     private void trackLosses(Load load, boolean wasConfirmed) {
         Map<String, SortedMap<String, Instance>> listed = load.listed;
-        protection.allUnregistered();
+        protection.stored.clear();
         for (ServiceView view : views.byName().values()) {
             SortedMap<String, Instance> now = listed.getOrDefault(view.name(), Collections.emptySortedMap());
             boolean gone = wasConfirmed && !space.omissions().concern(view.name());
@@ -433,7 +425,7 @@ final class TableModel {
                 }
             }
         }
-        load.otherKeys.forEach(losses::otherKeyWritten);
+        load.confirmed.forEach(protection::confirmed);
         for (SortedMap<String, Instance> instances : listed.values()) {
             instances.values().forEach(instance -> losses.written(instance, !load.neverLost.contains(instance)));
         }
@@ -461,20 +453,18 @@ final class TableModel {
             if (name == null) {
                 directory = directory.with(pair.key(), change.deleted() ? null : pair.value());
                 if (!change.deleted()) {
-                    losses.otherKeyWritten(pair.key());
+                    protection.confirmed(pair.key().substring(InstanceRecord.INSTANCES.length()));
                 }
-                continue;
-            }
-            if (ServiceRules.serviceOf(pair.key()) != null) {
+            } else if (ServiceRules.serviceOf(pair.key()) != null) {
                 indexes.merge(name.service(), pair.modRevision(), Math::max);
                 ServiceRules next = change.deleted() ? ServiceRules.NONE : records.decodeRules(name.service(), pair);
                 setRules(name.service(), next, touched);
-                continue;
-            }
-            Instance instance = change.deleted() ? null : records.decode(pair);
-            if (name.isLegal()) {
-                indexes.merge(name.service(), pair.modRevision(), Math::max);
-                apply(change, name, instance == null ? null : space.share(instance), touched);
+            } else {
+                Instance instance = change.deleted() ? null : records.decode(pair);
+                if (name.isLegal()) {
+                    indexes.merge(name.service(), pair.modRevision(), Math::max);
+                    apply(change, name, instance == null ? null : space.share(instance), touched);
+                }
             }
         }
         losses.decide(name -> touched.services.getOrDefault(name, Collections.emptySortedMap()));
@@ -514,7 +504,7 @@ final class TableModel {
     private @Nullable Instance unregister(SortedMap<String, Instance> instances, String id) {
         Instance last = instances.remove(id);
         if (last != null) {
-            protection.unregistered(last);
+            protection.stored.remove(last);
             space.remove(last);
         }
         return last;
@@ -527,13 +517,13 @@ final class TableModel {
         }
         boolean added = space.add(instance, storedLimit(), touched::instancesOf, displaced -> {
             touched.instancesOf(displaced.service()).remove(displaced.id());
-            protection.unregistered(displaced);
+            protection.stored.remove(displaced);
             removed(displaced, false);
         });
         if (added) {
             touched.instancesOf(instance.service()).put(instance.id(), instance);
         } else {
-            protection.unregistered(instance);
+            protection.stored.remove(instance);
             removed(instance, false);
         }
     }
@@ -581,11 +571,6 @@ final class TableModel {
         return Math.max(views.index(), snapshot.revision()) + 1;
     }
 
-    /** Whether a protected service was looked up recently. */
-    boolean isLookedUp(String service) {
-        return losses.isLookedUp(service);
-    }
-
     private boolean replaceService(
             String name, List<Instance> instances, long lastWrite, long revision, long minIndex) {
         ServiceView before = snapshot.view(name);
@@ -617,7 +602,7 @@ final class TableModel {
 
     private void publish(long revision) {
         usage = new Usage(space.bytes() + protection.bytes(), space.ordinaryBytes(), space.ordinaryInstances());
-        largest = isNearLimit(space.bytes()) ? space.shares().largest() : null;
+        largest = isNearLimit(space.bytes()) ? space.shares.largest() : null;
         snapshot = new TableSnapshot(views, revision, space.omissions(), losses::lookedUp);
     }
 

@@ -42,6 +42,9 @@ final class TableScope {
     private static final int MAX_USED_SERVICES = 10_000;
     private static final long NOT_COUNTED = -1;
 
+    /** The feed of all services, or the last state that the {@link HeldServices} have set. Read on any thread. */
+    volatile Currency currency;
+
     private final HeldServices.Table table;
     private final EventLoopExecutor loop;
     private final TableModel model;
@@ -53,7 +56,6 @@ final class TableScope {
     private final Set<String> loading = new HashSet<>();
 
     private final Backoff countRetries;
-    private volatile Currency currency;
     private @Nullable TableFeed all;
     private @Nullable Part part;
     /** Completes when the list of all services has arrived or is given up. */
@@ -88,11 +90,6 @@ final class TableScope {
         this.nextCountMs = loop.monotonicMs();
         this.nextListMs = loop.monotonicMs() - 2 * MAX_LIST_INTERVAL_MS;
         uses.advance(loop.monotonicMs());
-    }
-
-    /** Thread-safe. */
-    Currency currency() {
-        return currency;
     }
 
     /** Whether the store had instances when they were last counted. Thread-safe. */
@@ -146,13 +143,12 @@ final class TableScope {
     private Future<Long> count() {
         KeyValue.Range instances = new KeyValue.Range(InstanceRecord.INSTANCES, InstancePages.END, 1, true, 0, true);
         nextCountMs = loop.monotonicMs() + CALL_TIMEOUT_MS;
-        return loop.withTimeout(CALL_TIMEOUT_MS, table.store().sample(instances, 0))
-                .map(sample -> {
-                    keys = sample.keys();
-                    nextCountMs =
-                            loop.monotonicMs() + Math.max(MIN_COUNT_INTERVAL_MS, sample.keys() * COUNT_MS_PER_KEY);
-                    return sample.keys();
-                });
+        Future<KeyValue.Sample> counted = table.store().sample(instances, 0);
+        return loop.withTimeout(CALL_TIMEOUT_MS, counted).map(sample -> {
+            keys = sample.keys();
+            nextCountMs = loop.monotonicMs() + Math.max(MIN_COUNT_INTERVAL_MS, keys * COUNT_MS_PER_KEY);
+            return keys;
+        });
     }
 
     private boolean mayFit() {
@@ -175,23 +171,20 @@ final class TableScope {
             return;
         }
         current.lookups().closeUnusedWatch();
-        topics.names().stream().forEach(this::subscribed);
+        topics.names().forEach(this::subscribed);
         if (topics.hasSubscribers(UpdateNotifier.ALL)) {
             subscribed(UpdateNotifier.ALL);
         }
         if (options != null && !options.always() && loop.monotonicMs() >= nextCountMs) {
             count().onSuccess(counted -> {
                 boolean due = loop.monotonicMs() >= nextListMs || counted < tooManyKeys - tooManyKeys / 8;
-                if (current.equals(part) && mayFit() && due && isCalm(current)) {
+                // The held services are not followed while all are listed.
+                boolean calm = current.lookups().isIdle() && !currency.isOutdated(loop.nanoTime());
+                if (current.equals(part) && mayFit() && due && calm) {
                     followAll();
                 }
             });
         }
-    }
-
-    /** The held services are not followed while all are listed. */
-    private boolean isCalm(Part current) {
-        return current.lookups().isIdle() && !currency.isOutdated(loop.nanoTime());
     }
 
     private void followAll() {
@@ -263,9 +256,9 @@ final class TableScope {
         names.removeIf(name -> !DnsLabel.isLegal(name));
         closeFeeds();
         model.keepOnly(names);
-        HeldServices held = new HeldServices(table, currency, uses, this::isNeeded, this::saveNames);
+        HeldServices held = new HeldServices(table, this, uses);
         part = new Part(held, new FirstLookups(table, held, this::registryChanged));
-        currency = held;
+        currency = new Currency.Fixed(currency.isConfirmed(), currency.currentNanos(), currency.failure());
         held.start(names);
         listed.tryComplete();
         if (currency.isConfirmed()) {
@@ -273,12 +266,13 @@ final class TableScope {
         }
     }
 
-    private boolean isNeeded(String service) {
+    /** Whether a service is held without lookups. */
+    boolean isNeeded(String service) {
         return topics.hasSubscribers(service)
                 || (options != null && options.pinned().contains(service));
     }
 
-    private void saveNames() {
+    void saveNames() {
         Part current = part;
         if (current != null) {
             saved.save(() -> current.equals(part) ? current.held().names() : saved.names());
@@ -329,11 +323,10 @@ final class TableScope {
         }
         if (topic.equals(UpdateNotifier.ALL)) {
             boolean missed = !current.lookups().isWatching();
-            current.lookups().watch().index().onSuccess(index -> {
-                if (missed) {
-                    topics.changedAny();
-                }
-            });
+            Future<Long> opened = current.lookups().watch().index();
+            if (missed) {
+                opened.onSuccess(index -> topics.changedAny());
+            }
         } else if (!current.held().follows(topic) && !isAbsent(topic) && loading.add(topic)) {
             load(topic).onComplete(loaded -> {
                 loading.remove(topic);

@@ -144,10 +144,6 @@ public final class TableSnapshot {
         return views.keySet();
     }
 
-    Omissions omissions() {
-        return omissions;
-    }
-
     Collection<ServiceView> views() {
         return views.values();
     }

@@ -23,7 +23,7 @@ final class TableSpace {
             .thenComparing(entry -> entry.instance().service())
             .thenComparing(entry -> entry.instance().id()));
     private final SharedTexts texts = new SharedTexts();
-    private final BudgetShares shares = new BudgetShares();
+    final BudgetShares shares = new BudgetShares();
     /** Without the shared texts. */
     private long ownBytes;
 
@@ -39,10 +39,6 @@ final class TableSpace {
 
     long bytes() {
         return ownBytes + texts.bytes();
-    }
-
-    BudgetShares shares() {
-        return shares;
     }
 
     long ordinaryBytes() {
@@ -84,7 +80,6 @@ final class TableSpace {
             Function<String, SortedMap<String, Instance>> held,
             Consumer<Instance> displaced) {
         long size = sizeOf(instance);
-        boolean ordinary = !isLarge(instance);
         while (bytes() + size > limit) {
             Instance other = givingWayTo(instance, held);
             if (other == null) {
@@ -97,7 +92,7 @@ final class TableSpace {
             displaced.accept(other);
         }
         shares.add(instance.service(), instance.heapBytes());
-        if (ordinary) {
+        if (!isLarge(instance)) {
             ownBytes += Footprint.ofSharing(instance);
             ordinaryInstances++;
             texts.add(instance);

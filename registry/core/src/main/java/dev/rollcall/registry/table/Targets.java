@@ -119,11 +119,8 @@ public final class Targets {
                     + " bytes): close some, or use another agent");
         }
         List<Subset> acquired = new ArrayList<>();
-        for (Target target : candidates) {
-            Subset subset = subsets.computeIfAbsent(target, Subset::new);
-            subset.users++;
-            acquired.add(subset);
-        }
+        candidates.forEach(target -> acquired.add(subsets.computeIfAbsent(target, Subset::new)));
+        acquired.forEach(subset -> subset.users++);
         return acquired;
     }
 
@@ -149,10 +146,7 @@ public final class Targets {
     private final class Subset {
         final Target target;
         WeakReference<ServiceView> source = new WeakReference<>(null);
-
-        @Nullable
-        ServiceView selected;
-
+        private @Nullable ServiceView selected;
         int users;
         long size;
 

@@ -454,13 +454,13 @@ class MassLossProtectionTest {
     void remembersLookupsOfProtectedServices() {
         register("a", "b", "c");
         view();
-        assertFalse(model.isLookedUp("orders"));
+        assertFalse(model.losses.isLookedUp("orders"));
         lose("a", "b", "c");
-        assertFalse(model.isLookedUp("orders"));
+        assertFalse(model.losses.isLookedUp("orders"));
         view();
-        assertTrue(model.isLookedUp("orders"));
+        assertTrue(model.losses.isLookedUp("orders"));
         pass(60 * SECOND);
-        assertFalse(model.isLookedUp("orders"));
+        assertFalse(model.losses.isLookedUp("orders"));
     }
 
     // Steps of a scenario.

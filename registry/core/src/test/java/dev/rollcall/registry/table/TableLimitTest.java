@@ -141,7 +141,7 @@ class TableLimitTest {
             put("s" + i, "a", 1);
         }
         assertEquals(
-                Omissions.MAX_SERVICES, model.snapshot().omissions().services().size());
+                Omissions.MAX_SERVICES, model.snapshot().incompleteServices().size());
         assertTrue(model.snapshot().find("s" + (Omissions.MAX_SERVICES + 299)).isLeftOut());
         assertFalse(model.snapshot().isIncomplete("web"));
     }
@@ -160,7 +160,7 @@ class TableLimitTest {
         write(Records.key("big", "i1"), "x".repeat(1_400_000));
         write(Records.key("x".repeat(100_000), "i1"), "{}");
 
-        assertEquals(2, model.ignoredRecords());
+        assertEquals(2, model.records.ignored());
         assertEquals(
                 List.of("big"),
                 model.snapshot().views().stream().map(ServiceView::name).toList());

@@ -135,7 +135,7 @@ class TableModelTest {
         assertEquals(Set.of("orders"), Listings.replace(model, listing(12, pair("orders", "a", 10)), true));
         assertEquals("", splitOf("orders"));
         assertEquals(12, index("orders"));
-        assertEquals(0, model.ignoredRecords());
+        assertEquals(0, model.records.ignored());
     }
 
     @Test
