@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -83,6 +84,9 @@ public final class Catalog {
         }
     }
 
+    /** @param memoryCheck returns why there can be no index; null if there can */
+    record Indexing(Limits limits, Supplier<@Nullable String> memoryCheck, Supplier<InstanceIndex> factory) {}
+
     private final Vertx vertx;
     private final EndpointTable table;
     private final SnapshotIndex<Selection> selections = new SnapshotIndex<>(Selection::of);
@@ -115,45 +119,35 @@ public final class Catalog {
      * @param voter answers while the table holds single services
      */
     public Catalog(Vertx vertx, EndpointTable table, boolean enabled, long maxInstances, VoterClient voter) {
-        this(vertx, table, enabled, new Limits(maxInstances), MemoryCheck::obstacle, IndexLoader::start, voter);
+        this(vertx, table, enabled, indexing(maxInstances, MemoryCheck::obstacle), voter, null);
     }
 
     Catalog(
             Vertx vertx,
             EndpointTable table,
             boolean enabled,
-            Limits limits,
-            Supplier<@Nullable String> memoryCheck,
-            Supplier<InstanceIndex> factory,
-            VoterClient voter) {
-        this(vertx, table, enabled, limits, memoryCheck, factory, voter, null);
-    }
-
-    private Catalog(
-            Vertx vertx,
-            EndpointTable table,
-            boolean enabled,
-            Limits limits,
-            Supplier<@Nullable String> memoryCheck,
-            Supplier<InstanceIndex> factory,
+            Indexing indexing,
             VoterClient voter,
             @Nullable Catalog parent) {
         this.parent = parent;
+        this.limits = indexing.limits();
         this.queries = parent == null ? new AtomicInteger() : parent.queries;
         this.scans =
                 new Scans(vertx, table, limits.maxInstances() * INSTANCE_BYTES, parent == null ? null : parent.scans);
-        table.sites()
-                .onChange(() ->
-                        ofSites.keySet().retainAll(table.directory().links().keySet()));
         this.voter = voter;
         this.forwarding = new Forwarding(voter);
         this.searches = new RemoteSearches(new EventLoopExecutor(vertx), scans, voter);
         this.vertx = vertx;
         this.table = table;
         this.enabled = enabled;
-        this.limits = limits;
-        this.memoryCheck = memoryCheck;
-        this.starter = new IndexStarter(factory, limits.retryMs());
+        this.memoryCheck = indexing.memoryCheck();
+        this.starter = new IndexStarter(indexing.factory(), limits.retryMs());
+        Set<String> cached = ofSites.keySet();
+        table.sites().onChange(() -> cached.retainAll(table.directory().links().keySet()));
+    }
+
+    private static Indexing indexing(long maxInstances, Supplier<@Nullable String> memoryCheck) {
+        return new Indexing(new Limits(maxInstances), memoryCheck, IndexLoader::start);
     }
 
     /**
@@ -184,21 +178,12 @@ public final class Catalog {
         if (!table.directory().links().containsKey(name)) {
             return Future.succeededFuture(this);
         }
-        return table.sites()
-                .table(name)
-                .map(copies -> ofSites.compute(
-                        name,
-                        (same, known) -> known != null && known.table == copies
-                                ? known
-                                : new Catalog(
-                                        vertx,
-                                        copies,
-                                        enabled,
-                                        limits,
-                                        () -> "no index",
-                                        IndexLoader::start,
-                                        voter,
-                                        this)));
+        return table.sites().table(name).map(copies -> ofSites.compute(name, (same, known) -> ofCopies(copies, known)));
+    }
+
+    private Catalog ofCopies(EndpointTable copies, @Nullable Catalog known) {
+        Indexing none = indexing(limits.maxInstances(), () -> "no index");
+        return known != null && known.table == copies ? known : new Catalog(vertx, copies, enabled, none, voter, this);
     }
 
     /** Returns the services that a request may read. The pages of a {@link Selection#paged} result are filtered when they are read. */
@@ -283,12 +268,11 @@ public final class Catalog {
 
     /** Returns services among whose instances are all those of an agent. */
     public Future<List<ServiceView>> withInstancesOf(String agent) {
+        Function<Instance, ServiceView> alone = one -> ServiceView.of(one.service(), 0, List.of(one));
         return isLocal()
                 ? all().map(Selection::services)
                 : search(new InstanceSearch(InstanceSearch.By.AGENT, agent))
-                        .map(found -> found.stream()
-                                .map(instance -> ServiceView.of(instance.service(), 0, List.of(instance)))
-                                .toList());
+                        .map(found -> found.stream().map(alone).toList());
     }
 
     /** See {@link EndpointTable#subscribeAll}. */
@@ -315,18 +299,18 @@ public final class Catalog {
     public Future<Selection> query(String filter) {
         TableSnapshot snapshot = table.snapshot();
         return snapshot.holdsAll()
-                ? run(filter, search -> search.all(snapshot))
+                ? run(deadline -> new Search(filter, deadline).all(snapshot))
                 : Future.failedFuture(new CatalogException("this agent no longer holds all services: try again"));
     }
 
     /** Finds the instances of one service that match a filter. */
     public Future<ServiceView> query(ServiceView service, String filter) {
-        return run(filter, search -> service.with(search.matching(service.instances())));
+        return run(deadline -> service.with(new Search(filter, deadline).matching(service.instances())));
     }
 
     /** Finds the instances of a page that match a filter. */
     public Future<List<ServiceView>> query(List<ServiceView> page, String filter) {
-        return run(filter, search -> select(page, search::matches));
+        return run(deadline -> select(page, new Search(filter, deadline)::matches));
     }
 
     /** Returns the services that have wanted instances, with only those. */
@@ -335,10 +319,6 @@ public final class Catalog {
                 .map(view -> view.with(view.instances().stream().filter(wanted).toList()))
                 .filter(view -> !view.instances().isEmpty())
                 .toList();
-    }
-
-    private <T> Future<T> run(String filter, Function<Search, T> query) {
-        return run(deadline -> query.apply(new Search(Filter.parse(filter), isLocal() ? index() : null, deadline)));
     }
 
     /**
@@ -417,9 +397,9 @@ public final class Catalog {
 
     /** Returns the memory of an indexed instance. The index copies its metadata, and keeps it after its deletion. */
     private static long indexBytes(Instance instance) {
-        long bytes =
-                (long) VALUE_BYTES * (instance.tags().size() + instance.meta().size())
-                        + (long) VALUE_BYTES * instance.details().checks().size() / 2;
+        long values = (long) instance.tags().size() + instance.meta().size();
+        long checks = instance.details().checks().size();
+        long bytes = VALUE_BYTES * values + VALUE_BYTES * checks / 2;
         for (String tag : instance.tags()) {
             bytes += tag.length();
         }
@@ -476,9 +456,9 @@ public final class Catalog {
         private final @Nullable InstanceIndex index;
         private final Runnable deadline;
 
-        Search(Expression<Instance> filter, @Nullable InstanceIndex index, Runnable deadline) {
-            this.filter = filter;
-            this.index = index;
+        Search(String filter, Runnable deadline) {
+            this.filter = Filter.parse(filter);
+            this.index = isLocal() ? index() : null;
             this.deadline = deadline;
         }
 
@@ -494,10 +474,10 @@ public final class Catalog {
                 matching(candidates).stream()
                         .sorted(Comparator.comparing(Instance::id))
                         .collect(Collectors.groupingBy(Instance::service, TreeMap::new, Collectors.toList()))
-                        .forEach((name, instances) ->
-                                services.add(snapshot.service(name).with(instances)));
+                        .forEach((name, own) ->
+                                services.add(snapshot.service(name).with(own)));
             }
-            return new Selection(services, snapshot.version(), snapshot.isIncomplete());
+            return new Selection(services, snapshot.version(), snapshot.isIncomplete(), false);
         }
 
         private List<Instance> matching(List<Instance> instances) {

@@ -55,12 +55,8 @@ public final class DiscoveryErrors {
         return cause instanceof UnknownServiceException ? 404 : 0;
     }
 
-    /**
-     * Returns its argument.
-     *
-     * @throws RejectedException if the list is empty only because of the table's limit in bytes
-     */
-    public static Lookup.Found requireListed(Lookup.Found found, String site) {
+    /** @throws RejectedException if the list is empty only because of the table's limit, or of incomplete copies */
+    public static void requireListed(Lookup.Found found, String site) {
         if (found.isLeftOut() && !site.isEmpty()) {
             throw new RejectedException(
                     503, "the copies of the site " + site + " are not complete: see 'rollcall site list'");
@@ -71,6 +67,5 @@ public final class DiscoveryErrors {
             String advice = "ask another agent, give this one more memory, or remove instances";
             throw new RejectedException(503, reason + " (see rollcall_table_limit_bytes): " + advice);
         }
-        return found;
     }
 }

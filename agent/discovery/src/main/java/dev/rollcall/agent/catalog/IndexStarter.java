@@ -54,17 +54,14 @@ final class IndexStarter {
         if (closed) {
             throw new CatalogException("this agent is shutting down");
         }
-        CompletableFuture<InstanceIndex> current = attempt;
-        boolean failed = current != null && current.isCompletedExceptionally();
-        if (current == null || (failed && System.nanoTime() - failedNanos >= retryNanos)) {
+        if (attempt == null || (state() == State.FAILED && System.nanoTime() - failedNanos >= retryNanos)) {
             CompletableFuture<InstanceIndex> started = new CompletableFuture<>();
             attempt = started;
             Thread thread = new Thread(() -> start(started), "catalog-start");
             thread.setDaemon(true);
             thread.start();
-            return started;
         }
-        return current;
+        return attempt;
     }
 
     private void start(CompletableFuture<InstanceIndex> started) {

@@ -89,12 +89,11 @@ final class NodeSearch implements DnsCatalog {
     private Future<List<Instance>> find(String name) {
         return nodes.read().compose(all -> {
             Nodes.Host host = all.byName().get(name);
-            if (host != null && !host.address().isEmpty()) {
-                return Future.succeededFuture(
-                        instance(host.address(), host.state().meta()));
-            }
-            return catalog.search(new InstanceSearch(InstanceSearch.By.AGENT, name))
-                    .map(found -> found.isEmpty() ? found : instance(found.get(0)));
+            return host != null && !host.address().isEmpty()
+                    ? Future.succeededFuture(
+                            instance(host.address(), host.state().meta()))
+                    : catalog.search(new InstanceSearch(InstanceSearch.By.AGENT, name))
+                            .map(found -> found.isEmpty() ? found : instance(found.get(0)));
         });
     }
 
@@ -138,17 +137,14 @@ final class NodeSearch implements DnsCatalog {
 
     private static List<Instance> instance(Instance onNode) {
         InstanceDetails details = onNode.details();
-        return instance(
-                details.agentAddress().isEmpty() ? onNode.address() : details.agentAddress(),
-                NodeState.decode(details.node()).meta());
+        String address = details.agentAddress().isEmpty() ? onNode.address() : details.agentAddress();
+        return instance(address, NodeState.decode(details.node()).meta());
     }
 
     private static List<Instance> instance(String address, Map<String, String> meta) {
+        Instance.Builder node = Instance.builder("node", "node", new AgentIdentity("node", 0));
         return address.isEmpty()
                 ? List.of()
-                : List.of(Instance.builder("node", "node", new AgentIdentity("node", 0))
-                        .address(address, 0)
-                        .meta(meta)
-                        .build());
+                : List.of(node.address(address, 0).meta(meta).build());
     }
 }

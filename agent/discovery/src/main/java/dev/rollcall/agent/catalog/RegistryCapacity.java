@@ -12,7 +12,6 @@ import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.EtcdException;
-import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import io.vertx.core.Future;
 import java.util.concurrent.atomic.LongAdder;
@@ -91,21 +90,20 @@ public final class RegistryCapacity {
             return txn.getSuccessList().stream()
                             .noneMatch(op -> op.getRequestDeleteRange().getKey().startsWith(INSTANCES))
                     && txn.getSuccessList().stream()
-                            .map(RequestOp::getRequestPut)
-                            .anyMatch(put -> put.getKey().startsWith(INSTANCES)
-                                    && txn.getCompareList().stream()
-                                            .anyMatch(compare -> isAbsent(compare, put.getKey()))
-                                    && !isAdmitted(put.getKey().toStringUtf8()));
+                            .map(op -> op.getRequestPut().getKey())
+                            .filter(key -> key.startsWith(INSTANCES) && requiresAbsence(txn, key))
+                            .anyMatch(key -> !isAdmitted(key.toStringUtf8()));
         } catch (InvalidProtocolBufferException reportedByStore) {
             return false;
         }
     }
 
-    private static boolean isAbsent(Compare compare, ByteString key) {
-        return compare.getKey().equals(key)
-                && compare.getTarget() == Compare.CompareTarget.MOD
-                && compare.getResult() == Compare.CompareResult.EQUAL
-                && compare.getModRevision() == 0;
+    private static boolean requiresAbsence(TxnRequest txn, ByteString key) {
+        return txn.getCompareList().stream()
+                .anyMatch(compare -> compare.getKey().equals(key)
+                        && compare.getTarget() == Compare.CompareTarget.MOD
+                        && compare.getResult() == Compare.CompareResult.EQUAL
+                        && compare.getModRevision() == 0);
     }
 
     /** A suspect may return, and an agent takes each instance that it has not saved for a new one. */

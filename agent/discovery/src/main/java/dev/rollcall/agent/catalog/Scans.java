@@ -154,6 +154,6 @@ public final class Scans {
 
     private static CatalogException busy() {
         return new CatalogException(
-                "too many queries read all services from the store: try again later, or ask for" + " single services");
+                "too many queries read all services from the store: try again later, or ask for single services");
     }
 }

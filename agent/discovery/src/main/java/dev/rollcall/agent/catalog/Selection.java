@@ -20,13 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record Selection(List<ServiceView> services, Lookup.Version version, boolean incomplete, boolean paged)
         implements Lookup.Result {
-    /** Creates a selection that is in memory. */
-    public Selection(List<ServiceView> services, Lookup.Version version, boolean incomplete) {
-        this(services, version, incomplete, false);
-    }
-
     static Selection of(TableSnapshot snapshot) {
-        return new Selection(snapshot.services(), snapshot.version(), snapshot.isIncomplete());
+        return new Selection(snapshot.services(), snapshot.version(), snapshot.isIncomplete(), false);
     }
 
     /** Returns the index of the last change of any service. */
@@ -51,6 +46,6 @@ public record Selection(List<ServiceView> services, Lookup.Version version, bool
 
     /** Returns some services of the same version. */
     public Selection with(List<ServiceView> some) {
-        return new Selection(some, version, incomplete);
+        return new Selection(some, version, incomplete, false);
     }
 }

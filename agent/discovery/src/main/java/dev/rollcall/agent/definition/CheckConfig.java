@@ -203,32 +203,22 @@ public final class CheckConfig {
 
     private static CheckAction http(YamlNode.Mapping mapping, String url) throws ConfigException {
         Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        YamlNode.Entry given = mapping.entries().get("headers");
-        if (given != null) {
-            for (YamlNode.Entry header :
-                    given.value().asMapping("headers").entries().values()) {
-                headers.computeIfAbsent(header.key(), name -> new ArrayList<>()).addAll(header.texts());
-            }
+        for (YamlNode.Entry header : mapping.entriesOf("headers")) {
+            headers.computeIfAbsent(header.key(), name -> new ArrayList<>()).addAll(header.texts());
         }
         YamlNode.Entry status = mapping.entries().get("status");
-        return new CheckAction.Http(
-                url,
-                mapping.value("method", "GET", text -> text),
-                headers,
-                mapping.value("body", "", text -> text),
-                status == null ? StatusCodes.SUCCESS : StatusCodes.parse(String.join(",", status.texts())),
-                mapping.value("follow-redirects", false, Values::bool),
-                tls(mapping));
+        String method = mapping.value("method", "GET", text -> text);
+        String body = mapping.value("body", "", text -> text);
+        StatusCodes codes = status == null ? StatusCodes.SUCCESS : StatusCodes.parse(String.join(",", status.texts()));
+        boolean redirects = mapping.value("follow-redirects", false, Values::bool);
+        return new CheckAction.Http(url, method, headers, body, codes, redirects, tls(mapping));
     }
 
     private static @Nullable CheckTls tls(YamlNode.Mapping mapping) throws ConfigException {
         YamlNode.Entry caFile = mapping.entries().get("ca-file");
-        YamlNode.Entry verify = mapping.entries().get("tls-verify");
-        return caFile == null && verify == null
-                ? null
-                : new CheckTls(
-                        caFile == null ? null : caFile.read(CheckConfig::caFile),
-                        verify == null || verify.read(Values::bool));
+        String file = caFile == null ? null : caFile.read(CheckConfig::caFile);
+        boolean given = file != null || mapping.entries().containsKey("tls-verify");
+        return given ? new CheckTls(file, mapping.value("tls-verify", true, Values::bool)) : null;
     }
 
     private static void apply(CheckDefinition.Builder check, YamlNode.Entry entry) throws ConfigException {

@@ -59,15 +59,14 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
 
     private ServiceDefinition service(YamlNode.Mapping mapping, String name, @Nullable String id)
             throws ConfigException {
-        YamlNode.Entry ports = mapping.entries().get("ports");
-        if (ports == null || ports.value().asMapping("ports").entries().isEmpty()) {
+        if (mapping.entriesOf("ports").isEmpty()) {
             required(mapping, "port");
         }
         try {
             ServiceDefinition.Builder service =
                     ServiceDefinition.registeredAs(name).registeredId(id);
             for (YamlNode.Entry entry : mapping.entries().values()) {
-                apply(service, entry);
+                apply(service, mapping, entry);
             }
             return service.build();
         } catch (InvalidServiceException e) {
@@ -75,15 +74,15 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
         }
     }
 
-    private void apply(ServiceDefinition.Builder service, YamlNode.Entry entry) throws ConfigException {
+    private void apply(ServiceDefinition.Builder service, YamlNode.Mapping mapping, YamlNode.Entry entry)
+            throws ConfigException {
         switch (entry.key()) {
             case "name" -> {
                 // Already read: the builder needs it.
             }
             case "port" -> service.port(port(entry));
             case "ports" -> {
-                for (YamlNode.Entry named :
-                        entry.value().asMapping("ports").entries().values()) {
+                for (YamlNode.Entry named : mapping.entriesOf("ports")) {
                     service.port(named.key(), port(named));
                 }
             }
@@ -99,8 +98,7 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
                 }
             }
             case "meta" -> {
-                for (YamlNode.Entry meta :
-                        entry.value().asMapping("meta").entries().values()) {
+                for (YamlNode.Entry meta : mapping.entriesOf("meta")) {
                     service.meta(meta.key(), meta.value().asTextOrEmpty(meta.key()));
                 }
             }

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -86,6 +87,14 @@ public sealed interface YamlNode {
                 }
             }
             return new Mapping(set, place);
+        }
+
+        /** The entries below a key; none if the key is missing. */
+        Collection<Entry> entriesOf(String key) throws ConfigException {
+            Entry entry = entries.get(key);
+            return entry == null
+                    ? List.of()
+                    : entry.value().asMapping(key).entries.values();
         }
 
         /** The parsed value of a key, or the default if the key is missing. */

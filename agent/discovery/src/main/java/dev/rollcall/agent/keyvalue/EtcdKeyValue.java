@@ -58,10 +58,9 @@ public final class EtcdKeyValue implements KeyValue {
     /** Gets the age first, because data read later cannot be older. */
     @Override
     public Future<StaleListing> listStale(String prefix) {
-        return translated(dataAgeMs
-                .get()
-                .compose(ageMs -> client.listSerializable(prefix)
-                        .map(listing -> new StaleListing(KeyValueMessages.listing(listing), ageMs))));
+        Future<Long> age = dataAgeMs.get();
+        return translated(age.compose(ageMs -> client.listSerializable(prefix)
+                .map(listing -> new StaleListing(KeyValueMessages.listing(listing), ageMs))));
     }
 
     @Override

@@ -65,8 +65,7 @@ public record Rules(EndpointTable table) {
             String reason = view.instances().isEmpty()
                     ? "the service has no instances"
                     : "no instance has the tag " + Json.encode(tag);
-            String advice = "check the spelling, or force the split if they are yet to start";
-            throw conflict(reason + ": " + advice);
+            throw conflict(reason + ": check the spelling, or force the split if they are yet to start");
         }
     }
 
@@ -135,10 +134,9 @@ public record Rules(EndpointTable table) {
                 .compose(result -> CompareAndRetry.ifWritten(result.succeeded(), result.revision()));
     }
 
-    private static Future<KeyValue.TxnResult> run(
-            Permit permit, String service, List<KeyValue.Compare> conditions, KeyValue.Op operation) {
+    private static Future<KeyValue.TxnResult> run(Permit permit, String service, List<Compare> conditions, Op op) {
         return permit.writer(service.equals(DEFAULT) ? "*" : service)
-                .write(conditions, List.of(operation))
+                .write(conditions, List.of(op))
                 .timeout(CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS);
     }
 }

@@ -43,10 +43,8 @@ public record SiteConnector(Vertx vertx) {
 
     private static ClientOptions options(Map<String, String> secrets) throws IOException {
         TlsSettings.KeyFiles own = secrets.containsKey("cert") ? new TlsSettings.KeyFiles("cert", "key") : null;
-        TlsSettings.Files files =
-                new TlsSettings.Files(null, own, secrets.containsKey("cacert") ? "cacert" : null, null);
-        TlsSettings settings =
-                new TlsSettings(files, TlsSettings.Verification.OF_SERVERS, TlsSettings.Protocols.DEFAULT);
+        var files = new TlsSettings.Files(null, own, secrets.containsKey("cacert") ? "cacert" : null, null);
+        var settings = new TlsSettings(files, TlsSettings.Verification.OF_SERVERS, TlsSettings.Protocols.DEFAULT);
         return ClientOptions.DEFAULT.withTls(
                 files.equals(TlsSettings.Files.NONE) ? null : TlsCredentials.of("site", settings, secrets));
     }

@@ -40,7 +40,8 @@ class CatalogTest {
     }
 
     private Catalog catalog(Supplier<InstanceIndex> factory, Catalog.Limits limits) {
-        Catalog created = new Catalog(vertx, store.table(), true, limits, () -> null, factory, noVoter());
+        Catalog created = new Catalog(
+                vertx, store.table(), true, new Catalog.Indexing(limits, () -> null, factory), noVoter(), null);
         catalog = created;
         return created;
     }
@@ -150,12 +151,11 @@ class CatalogTest {
                 vertx,
                 store.table(),
                 true,
-                DEFAULT_LIMITS,
-                () -> "too little",
-                () -> {
+                new Catalog.Indexing(DEFAULT_LIMITS, () -> "too little", () -> {
                     throw new AssertionError();
-                },
-                noVoter());
+                }),
+                noVoter(),
+                null);
         assertEquals(List.of("web/a"), ids(created, "zone == eu"));
         assertEquals(State.LIMITED, created.status().state());
         assertEquals("too little", created.status().problem());
@@ -194,13 +194,15 @@ class CatalogTest {
                 vertx,
                 store.table(),
                 true,
-                DEFAULT_LIMITS,
-                () -> {
-                    go.join();
-                    return "too little";
-                },
-                IndexLoader::start,
-                noVoter());
+                new Catalog.Indexing(
+                        DEFAULT_LIMITS,
+                        () -> {
+                            go.join();
+                            return "too little";
+                        },
+                        IndexLoader::start),
+                noVoter(),
+                null);
         List<Future<Selection>> waiting = IntStream.range(0, Catalog.MAX_QUERIES)
                 .mapToObj(i -> created.query("zone == eu"))
                 .toList();

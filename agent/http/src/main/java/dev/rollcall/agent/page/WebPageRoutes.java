@@ -15,7 +15,6 @@ import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -71,18 +70,17 @@ public record WebPageRoutes(boolean writes) {
         Matcher file = FILE.matcher(name);
         Future<@Nullable Buffer> found =
                 file.matches() ? context.vertx().executeBlocking(() -> read(name), false) : Future.succeededFuture();
-        found.onSuccess(content -> {
-                    if (content == null) {
-                        Problem.send(context, 404, "unknown path " + path);
-                    } else {
-                        send(context, MEDIA_TYPES.getOrDefault(file.group(1), ""), content);
-                    }
-                })
-                .onFailure(context::fail);
+        found.onFailure(context::fail).onSuccess(content -> {
+            if (content == null) {
+                Problem.send(context, 404, "unknown path " + path);
+            } else {
+                send(context, MEDIA_TYPES.getOrDefault(file.group(1), ""), content);
+            }
+        });
     }
 
     private static void send(RoutingContext context, String type, Buffer content) {
-        String tag = tag(content);
+        String tag = '"' + HexFormat.of().formatHex(Sha256.create().digest(content.getBytes()), 0, 16) + '"';
         HttpServerResponse response = context.response()
                 .putHeader(HttpHeaders.ETAG, tag)
                 .putHeader(HttpHeaders.CACHE_CONTROL, "no-cache")
@@ -109,11 +107,5 @@ public record WebPageRoutes(boolean writes) {
                             .replace("${writes}", String.valueOf(writes)))
                     : Buffer.buffer(bytes);
         }
-    }
-
-    private static String tag(Buffer content) {
-
-        byte[] hash = Sha256.create().digest(content.getBytes());
-        return '"' + HexFormat.of().formatHex(Arrays.copyOf(hash, 16)) + '"';
     }
 }

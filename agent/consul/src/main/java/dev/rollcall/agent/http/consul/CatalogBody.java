@@ -51,10 +51,10 @@ record CatalogBody(
         if (body.text("Address").isEmpty() && !keepNode) {
             throw new InvalidServiceException("Must provide address if SkipNodeUpdate is not set");
         }
-        ExternalNode node = new ExternalNode(
-                name,
-                ServiceBody.address(body),
-                new NodeState(body.text("ID"), body.textMap("NodeMeta"), body.textMap("TaggedAddresses"), List.of()));
+        String nodeAddress = ServiceBody.address(body);
+        var state =
+                new NodeState(body.text("ID"), body.textMap("NodeMeta"), body.textMap("TaggedAddresses"), List.of());
+        ExternalNode node = new ExternalNode(name, nodeAddress, state);
         List<JsonBody> given = body.checks();
         ServiceDefinition service = service(body.object("Service"), name, node.address());
         body.ignore("Locality");
@@ -70,13 +70,10 @@ record CatalogBody(
         for (JsonBody each : given) {
             CheckDefinition check = check(each, serviceId, address);
             if (each.text("ServiceID").isEmpty() && check.action().equals(ExternalService.FIXED_STATUS)) {
+                String title = each.text("Name");
+                String type = each.text("Type");
                 nodeChecks.add(new NodeState.Check(
-                        check.id(),
-                        each.text("Name"),
-                        each.text("Type"),
-                        check.initialStatus(),
-                        each.text("Notes"),
-                        each.text("Output")));
+                        check.id(), title, type, check.initialStatus(), each.text("Notes"), each.text("Output")));
             } else if (serviceId.isEmpty()) {
                 throw new InvalidServiceException(
                         "only checks of a service are run: add Service or ServiceID, or leave out the Definition of the check");

@@ -45,31 +45,27 @@ import org.jspecify.annotations.Nullable;
 
 /** The routes of {@code /v1/catalog} and {@code /v1/health} that list services and their instances. */
 record CatalogRoutes(
-        Lookup lookup,
-        Catalog catalog,
-        CatalogViews views,
-        @Nullable NodeList nodes,
-        TableQueries queries,
-        AgentInfo agent,
-        NodeRoutes byNode,
-        ServiceTags serviceTags) {
+        TableQueries queries, NodeRoutes byNode, @Nullable NodeList nodes, AgentInfo agent, ServiceTags serviceTags) {
     private static final Elements<ServiceEntry> HEALTH =
             new Elements<>(Schema.HEALTH, ServiceEntry::healthJson, ServiceEntry::healthJsonForFilter);
     private static final Elements<ServiceEntry> HEALTH_OF_AGENT =
             new Elements<>(Schema.HEALTH, ServiceEntry::healthJson);
     private static final Elements<ServiceEntry> CATALOG = new Elements<>(Schema.CATALOG, ServiceEntry::catalogJson);
 
+    /** @param nodes null for another site */
+    static CatalogRoutes of(TableQueries queries, @Nullable NodeList nodes, AgentInfo agent, CheckDefinitions checks) {
+        CatalogViews views = new CatalogViews(queries.catalog(), nodes, agent);
+        NodeRoutes byNode = new NodeRoutes(queries.catalog(), views, queries, checks);
+        return new CatalogRoutes(queries, byNode, nodes, agent, new ServiceTags());
+    }
+
     void datacenters(RoutingContext context) {
-        ConsulResponse.json(context, new JsonArray(lookup.directory().names()));
+        ConsulResponse.json(context, new JsonArray(queries.lookup().directory().names()));
     }
 
     /** Returns the same routes for another site, or for all. */
-    CatalogRoutes of(String site, Catalog ofSite) {
-        TableQueries ofQueries = queries.of(site, ofSite);
-        CatalogViews ofViews = new CatalogViews(ofSite, null, agent);
-        NodeRoutes ofNodes = new NodeRoutes(ofSite, ofViews, ofQueries, byNode.definitions());
-        return new CatalogRoutes(
-                lookup.site(site), ofSite, ofViews, null, ofQueries, agent, ofNodes, new ServiceTags());
+    CatalogRoutes at(String site, Catalog ofSite) {
+        return of(queries.of(site, ofSite), null, agent, byNode.definitions());
     }
 
     static boolean isOfServers(RoutingContext context) {
@@ -77,13 +73,14 @@ record CatalogRoutes(
     }
 
     void services(RoutingContext context) {
+        Catalog catalog = queries.catalog();
         TableQueries.checkFilter(context, CATALOG);
         // A filter can test any field of an instance, and the shared tags are those of all services.
         if (TableQueries.hasFilter(context)
                 || context.request().params().contains("node-meta")
                 || !ReadScope.of(ApiRequest.of(context)).isOpen()
                 || !catalog.isLocal()) {
-            queries.await(context, views.topic(context), view -> sendMatching(context, view));
+            queries.await(context, byNode.views().topic(context), view -> sendMatching(context, view));
             return;
         }
         Future<Boolean> hasServers = nodes == null || agent.server().getAsBoolean()
@@ -95,7 +92,7 @@ record CatalogRoutes(
                 catalog::subscribe);
         Consumer<Boolean> respond = servers -> queries.await(context, topic, all -> {
             if (all.paged()) {
-                TableQueries.read(context, views.read(context), view -> sendMatching(context, view));
+                TableQueries.read(context, byNode.views().read(context), view -> sendMatching(context, view));
             } else {
                 Supplier<Iterator<Buffer>> parts =
                         () -> tagsFormat(context).parts(tags(all, servers).iterator());
@@ -109,10 +106,9 @@ record CatalogRoutes(
         boolean missing = withServers
                 && all.services().stream().noneMatch(view -> view.name().equals(Nodes.SERVICE));
         Map<String, SortedSet<String>> servers = missing ? Map.of(Nodes.SERVICE, new TreeSet<>()) : Map.of();
-        return Stream.concat(
-                        Stream.of(servers),
-                        all.services().stream()
-                                .map(view -> ServiceTags.of(view.routed().instances())))
+        Stream<List<Instance>> services =
+                all.services().stream().map(view -> view.routed().instances());
+        return Stream.concat(Stream.of(servers), services.map(ServiceTags::of))
                 .flatMap(names -> names.entrySet().stream());
     }
 
@@ -143,7 +139,7 @@ record CatalogRoutes(
             return null;
         }
         last.getValue().addAll(next.getValue());
-        catalog.scans().requireRoom(Footprint.of(last.getValue().toArray(String[]::new)));
+        queries.catalog().scans().requireRoom(Footprint.of(last.getValue().toArray(String[]::new)));
         return last;
     }
 
@@ -188,11 +184,8 @@ record CatalogRoutes(
 
     void checksOfService(RoutingContext context) {
         Predicate<ServiceEntry> selected = nodeMeta(context);
-        list(
-                context,
-                NodeRoutes.CHECKS,
-                entries -> entries.filter(selected).flatMap(entry -> entry.checks().stream()),
-                (view, checks) -> checks.get());
+        Function<ServiceEntry, Stream<Check>> checks = entry -> entry.checks().stream();
+        list(context, NodeRoutes.CHECKS, all -> all.filter(selected).flatMap(checks), (view, all) -> all.get());
     }
 
     /** @param split applies the split to the content that has passed the filter */
@@ -210,7 +203,8 @@ record CatalogRoutes(
             return;
         }
         TableQueries.checkFilter(context, elements);
-        queries.await(context, Topic.service(context, lookup, Labels.of(context.pathParam("name"))), found -> {
+        Topic<Lookup.Found> topic = Topic.service(context, queries.lookup(), Labels.of(context.pathParam("name")));
+        queries.await(context, topic, found -> {
             ServiceView view = mayFailOver(context) ? found.view().routed(tagsOf(context)) : found.view();
             byNode.definitions().read(context, elements.equals(CATALOG) ? List.of() : List.of(view), read -> {
                 Supplier<Stream<T>> entries =

@@ -9,7 +9,6 @@ import dev.rollcall.registry.table.ServiceView;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
-import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
@@ -17,6 +16,7 @@ import java.util.Spliterators;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -73,13 +73,13 @@ record CatalogView(
     /** Creates each entry when it is needed. {@link Stream#flatMap} would create all entries of a service at once. */
     private Stream<ServiceEntry> entries(UnaryOperator<ServiceView> list, Predicate<Instance> wanted) {
         Iterator<ServiceView> views = services.services().iterator();
-        Iterator<ServiceEntry> entries = new Iterator<>() {
+        var entries = new Spliterators.AbstractSpliterator<ServiceEntry>(Long.MAX_VALUE, 0) {
             private Iterator<ServiceEntry> service = serverEntries()
                     .filter(entry -> wanted.test(entry.instance()))
                     .iterator();
 
             @Override
-            public boolean hasNext() {
+            public boolean tryAdvance(Consumer<? super ServiceEntry> receiver) {
                 while (!service.hasNext() && views.hasNext()) {
                     ServiceView view = views.next();
                     service = list.apply(view).instances().stream()
@@ -87,18 +87,14 @@ record CatalogView(
                             .map(instance -> ServiceEntry.of(instance, datacenter, view.index()))
                             .iterator();
                 }
-                return service.hasNext();
-            }
-
-            @Override
-            public ServiceEntry next() {
-                if (!hasNext()) {
-                    throw new NoSuchElementException();
+                if (!service.hasNext()) {
+                    return false;
                 }
-                return service.next();
+                receiver.accept(service.next());
+                return true;
             }
         };
-        return StreamSupport.stream(Spliterators.spliteratorUnknownSize(entries, 0), false);
+        return StreamSupport.stream(entries, false);
     }
 
     private Stream<ServiceEntry> serverEntries() {
@@ -127,10 +123,8 @@ record CatalogView(
             for (Instance instance : view.instances()) {
                 String name = instance.agent().id();
                 Node known = nodes.get(name);
-                if (known == null
-                        || (known.agent() == Agent.NONE
-                                && !hosts.containsKey(name)
-                                && !instance.details().external())) {
+                boolean ofAgent = !instance.details().external();
+                if (known == null || (ofAgent && known.agent() == Agent.NONE && !hosts.containsKey(name))) {
                     nodes.put(name, Node.of(instance, datacenter, view.index()));
                 }
             }

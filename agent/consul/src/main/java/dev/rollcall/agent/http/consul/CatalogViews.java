@@ -68,14 +68,11 @@ final class CatalogViews {
             return known;
         }
         Lookup.Version version = all.version();
-        CatalogView view = new CatalogView(
-                all,
-                withNodes ? hosts.byName() : hosts.byName().subMap(agent.name(), agent.name() + '\0'),
-                withNodes ? hosts.servers() : List.of(),
-                agent.datacenter(),
-                new Lookup.Version(version.generation(), version.revision(), index(version, hosts)),
-                all.incomplete() || hosts.incomplete(),
-                null);
+        var shown = withNodes ? hosts.byName() : hosts.byName().subMap(agent.name(), agent.name() + '\0');
+        List<Nodes.Server> servers = withNodes ? hosts.servers() : List.of();
+        Lookup.Version ofBoth = new Lookup.Version(version.generation(), version.revision(), index(version, hosts));
+        boolean incomplete = all.incomplete() || hosts.incomplete();
+        CatalogView view = new CatalogView(all, shown, servers, agent.datacenter(), ofBoth, incomplete, null);
         if (withNodes) {
             last = new WeakReference<>(view);
         }

@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -78,10 +79,9 @@ public final class CheckBody {
         body.ignore("TLSSkipVerify", "TLSServerName", "TCPUseTLS", "GRPCUseTLS", "H2PingUseTLS");
         body.ignore("ID", "ServiceID", "Token", "OutputMaxSize");
         CheckDefinition withoutWarning = check.build();
-        CheckDefinition complete = body.optional(
-                () -> check.warnAfter(Math.max(0, body.number("FailuresBeforeWarning")))
-                        .build(),
-                withoutWarning);
+        Supplier<Integer> failures = () -> Math.max(0, body.number("FailuresBeforeWarning"));
+        CheckDefinition complete =
+                body.optional(() -> check.warnAfter(failures.get()).build(), withoutWarning);
         body.refuseUnread();
         return complete;
     }
@@ -120,17 +120,14 @@ public final class CheckBody {
             return CheckAction.grpc(PortNames.resolve(body.text("GRPC")), tls(body, body.flag("GRPCUseTLS")));
         }
         List<String> args = body.isSet("ScriptArgs") ? body.texts("ScriptArgs") : body.texts("Args");
-        if (!container.isEmpty()) {
-            return new CheckAction.Command(Stream.concat(Stream.of("docker", "exec", container), args.stream())
-                    .toList());
-        }
         if (!args.isEmpty()) {
-            return new CheckAction.Command(args);
+            Stream<String> docker = container.isEmpty() ? Stream.empty() : Stream.of("docker", "exec", container);
+            return new CheckAction.Command(Stream.concat(docker, args.stream()).toList());
         }
         Duration ttl = body.duration("TTL");
         if (ttl.isZero()) {
             throw new InvalidServiceException(
-                    "Invalid check: TTL must be > 0 for TTL checks, or the check needs HTTP," + " TCP, GRPC or Args");
+                    "Invalid check: TTL must be > 0 for TTL checks, or the check needs HTTP, TCP, GRPC or Args");
         }
         return new CheckAction.Ttl(ttl);
     }

@@ -28,19 +28,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Provides the field {@code Definition} of the checks of external services. Targets are only for owners, so records lack them. */
-final class CheckDefinitions {
+record CheckDefinitions(ExternalServices external, Lookup table, Gate gate, Semaphore reads) {
     private static final int MAX_READS = 32;
     private static final int MAX_CHARACTERS = 256 << 10;
 
-    private final Semaphore reads = new Semaphore(MAX_READS);
-    private final ExternalServices external;
-    private final Lookup table;
-    private final Gate gate;
-
     CheckDefinitions(ExternalServices external, Lookup table, Gate gate) {
-        this.external = external;
-        this.table = table;
-        this.gate = gate;
+        this(external, table, gate, new Semaphore(MAX_READS));
     }
 
     static String key(String service, String id, String check) {

@@ -108,8 +108,7 @@ final class ClusterRoutes {
     void self(RoutingContext context) {
         Node node = agent.node();
         boolean server = agent.server().getAsBoolean();
-        JsonObject config = new JsonObject()
-                .put("Datacenter", agent.datacenter())
+        JsonObject config = JsonObject.of("Datacenter", agent.datacenter())
                 .put("PrimaryDatacenter", agent.datacenter())
                 .put("NodeName", agent.name())
                 .put("NodeID", node.id())
@@ -129,8 +128,7 @@ final class ClusterRoutes {
     private JsonObject debugConfig(Node node, boolean server) {
         List<HostPort> dns = agent.dnsAddresses();
         Stream<String> dnsUrls = dns.stream().flatMap(at -> Stream.of("tcp://" + at, "udp://" + at));
-        return new JsonObject()
-                .put("Datacenter", agent.datacenter())
+        return JsonObject.of("Datacenter", agent.datacenter())
                 .put("NodeName", node.name())
                 .put("ServerMode", server)
                 .put("AdvertiseAddrLAN", node.address())
@@ -144,25 +142,16 @@ final class ClusterRoutes {
     }
 
     private JsonObject member(Node node, boolean server) {
-        JsonObject tags = new JsonObject()
-                .put("build", Version.CONSUL + ":rollcall")
+        JsonObject tags = JsonObject.of("build", Version.CONSUL + ":rollcall")
                 .put("dc", agent.datacenter())
                 .put("id", node.id())
                 .put("role", server ? "consul" : "node")
                 .put("segment", "")
                 .put("vsn", "2");
-        return new JsonObject()
-                .put("Name", node.name())
-                .put("Addr", node.address())
-                .put("Port", SERF_PORT)
-                .put("Tags", tags)
+        return JsonObject.of("Name", node.name(), "Addr", node.address(), "Port", SERF_PORT, "Tags", tags)
                 .put("Status", node.agent() == Nodes.Agent.ALIVE ? ALIVE : FAILED)
-                .put("ProtocolMin", 1)
-                .put("ProtocolMax", 5)
-                .put("ProtocolCur", 2)
-                .put("DelegateMin", 2)
-                .put("DelegateMax", 5)
-                .put("DelegateCur", 4);
+                .mergeIn(JsonObject.of("ProtocolMin", 1, "ProtocolMax", 5, "ProtocolCur", 2))
+                .mergeIn(JsonObject.of("DelegateMin", 2, "DelegateMax", 5, "DelegateCur", 4));
     }
 
     private void members(RoutingContext context, Consumer<List<JsonObject>> respond) {

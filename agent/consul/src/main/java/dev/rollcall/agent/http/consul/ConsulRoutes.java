@@ -30,7 +30,6 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
@@ -48,33 +47,12 @@ public final class ConsulRoutes {
     static final int MAX_BODY_BYTES = 512 << 10;
 
     /** Parts of Consul that this agent does not have. */
-    private static final List<String> UNSUPPORTED = List.of(
-            "acl",
-            "agent/connect",
-            "agent/leave",
-            "agent/token",
-            "catalog/connect",
-            "catalog/gateway-services",
-            "config",
-            "connect",
-            "coordinate",
-            "discovery-chain",
-            "event",
-            "exported-services",
-            "health/connect",
-            "health/ingress",
-            "imported-services",
-            "intentions",
-            "internal",
-            "namespace",
-            "namespaces",
-            "operator",
-            "partition",
-            "partitions",
-            "peering",
-            "peerings",
-            "query",
-            "snapshot");
+    private static final String UNSUPPORTED = """
+            acl config connect coordinate discovery-chain event exported-services imported-services intentions internal
+            namespace namespaces operator partition partitions peering peerings query snapshot
+            agent/connect agent/leave agent/token
+            catalog/connect catalog/gateway-services
+            health/connect health/ingress""";
 
     private final BodyReader bodies =
             new BodyReader(new BodyMemory(HeapShares.ofThisProcess().consulRequestBytes()), MAX_BODY_BYTES);
@@ -101,14 +79,11 @@ public final class ConsulRoutes {
         this.external = new ExternalRoutes(external, registrar, registry.table(), nodeList);
         this.hostName = agent.hostName();
         TableQueries queries = new TableQueries(registry.table(), catalog, lists, blockingQueries);
-        CatalogViews views = new CatalogViews(catalog, nodeList, agent);
         CheckDefinitions definitions = new CheckDefinitions(external.services(), registry.table(), gate);
-        NodeRoutes nodes = new NodeRoutes(catalog, views, queries, definitions);
-        this.catalog =
-                new CatalogRoutes(registry.table(), catalog, views, nodeList, queries, agent, nodes, new ServiceTags());
+        this.catalog = CatalogRoutes.of(queries, nodeList, agent, definitions);
         this.sites = new Datacenters(this.catalog, registry.table().sites());
-        this.cluster = new ClusterRoutes(agent, nodes);
-        this.services = new ServiceRoutes(registry.services(), registry.table(), queries, blockingQueries, agent, gate);
+        this.cluster = new ClusterRoutes(agent, this.catalog.byNode());
+        this.services = new ServiceRoutes(registry.services(), queries, agent, gate);
         this.registration = new RegistrationRoutes(registrar, registry.services(), agent.name());
     }
 
@@ -151,7 +126,7 @@ public final class ConsulRoutes {
         // Before the route of a service, whose id could be "register".
         mountWrites(router);
         get(router, "/v1/agent/service/:id", services::service);
-        for (String path : UNSUPPORTED) {
+        for (String path : UNSUPPORTED.split("\\s", -1)) {
             String text = "/v1/" + path + " of Consul is not supported by Rollcall; docs/consul.md lists what is\n";
             router.route("/v1/" + path + "/*").handler(context -> ConsulResponse.error(context, 404, text));
         }
@@ -175,9 +150,7 @@ public final class ConsulRoutes {
     }
 
     private void put(Router router, String path, Handler<RoutingContext> handler) {
-        route(router, path)
-                .method(HttpMethod.PUT)
-                .failureHandler(context -> ConsulErrors.send(context, MAX_BODY_BYTES))
+        route(router, path, HttpMethod.PUT)
                 .handler(new CrossOriginFilter(ConsulResponse::error))
                 .handler(ApiRequest.handler(gate::identifyWriter))
                 .handler(context -> checkParameters(context, path))
@@ -196,10 +169,7 @@ public final class ConsulRoutes {
     }
 
     private void get(Router router, String path, UnaryOperator<Route> guard, Handler<RoutingContext> handler) {
-        guard.apply(route(router, path)
-                        .method(HttpMethod.GET)
-                        .method(HttpMethod.HEAD)
-                        .failureHandler(context -> ConsulErrors.send(context, MAX_BODY_BYTES)))
+        guard.apply(route(router, path, HttpMethod.GET).method(HttpMethod.HEAD))
                 .handler(context -> checkParameters(context, path))
                 .handler(handler);
         route(router, path).handler(AllowedMethods.refuse("OPTIONS,GET", ConsulResponse::error));
@@ -212,6 +182,10 @@ public final class ConsulRoutes {
     private static Route route(Router router, String path) {
         int parameter = path.indexOf(':');
         return router.route(parameter < 0 ? path : path.substring(0, parameter) + "*");
+    }
+
+    private static Route route(Router router, String path, HttpMethod method) {
+        return route(router, path).method(method).failureHandler(context -> ConsulErrors.send(context, MAX_BODY_BYTES));
     }
 
     /** Gives the wildcard its name, and checks the common parameters. */

@@ -5,6 +5,7 @@ import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.query.TableQueries;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.Sites;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -17,20 +18,21 @@ import java.util.function.Consumer;
 /** Passes a query to the routes of the site that its parameter {@code dc} names. Thread-safe. */
 final class Datacenters {
     private final CatalogRoutes local;
+    private final Lookup table;
     private final Map<String, CatalogRoutes> others = new ConcurrentHashMap<>();
 
     Datacenters(CatalogRoutes local, Sites sites) {
         this.local = local;
-        sites.onChange(() ->
-                others.keySet().removeIf(site -> !local.lookup().directory().knows(site)));
+        this.table = local.queries().lookup();
+        sites.onChange(() -> others.keySet().removeIf(site -> !table.directory().knows(site)));
     }
 
     /** Returns the handler of a query over all services; see {@link Catalog#orVoter}. */
     Handler<RoutingContext> ofAll(BiConsumer<CatalogRoutes, RoutingContext> handler) {
-        return context -> route(
-                context,
-                true,
-                routes -> routes.catalog().orVoter(ApiRequest.of(context), () -> handler.accept(routes, context)));
+        return context -> route(context, true, routes -> {
+            Catalog catalog = routes.queries().catalog();
+            catalog.orVoter(ApiRequest.of(context), () -> handler.accept(routes, context));
+        });
     }
 
     Handler<RoutingContext> ofNodes(BiConsumer<NodeRoutes, RoutingContext> handler) {
@@ -40,7 +42,7 @@ final class Datacenters {
     /** Returns the handler of a query over the agents, which are known for this site only. */
     Handler<RoutingContext> ofAgents(Handler<RoutingContext> handler) {
         return ofAll((routes, context) -> {
-            CommonParameters.requireDatacenter(context, local.lookup().directory());
+            CommonParameters.requireDatacenter(context, table.directory());
             handler.handle(context);
         });
     }
@@ -58,18 +60,19 @@ final class Datacenters {
 
     private void route(RoutingContext context, boolean listsAll, Consumer<CatalogRoutes> handler) {
         String site = CommonParameters.site(context);
-        SiteDirectory sites = local.lookup().directory();
+        SiteDirectory sites = table.directory();
         if (sites.isOwn(site) || !sites.knows(site)) {
             CommonParameters.requireDatacenter(context, sites);
             handler.accept(local);
             return;
         }
-        Future<Catalog> catalog = local.catalog().site(site.equals(SiteDirectory.ALL) && !listsAll ? "" : site);
+        Future<Catalog> catalog =
+                local.queries().catalog().site(site.equals(SiteDirectory.ALL) && !listsAll ? "" : site);
         TableQueries.read(context, catalog.map(ofSite -> routesOf(site, ofSite)), handler);
     }
 
     private CatalogRoutes routesOf(String site, Catalog catalog) {
         return others.compute(
-                site, (same, known) -> known != null && known.catalog() == catalog ? known : local.of(site, catalog));
+                site, (same, old) -> old != null && old.queries().catalog() == catalog ? old : local.at(site, catalog));
     }
 }

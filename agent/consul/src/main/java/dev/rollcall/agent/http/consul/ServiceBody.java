@@ -184,31 +184,21 @@ public final class ServiceBody {
         return weights.isSet() ? new StatusWeights(usablePassing, usableWarning) : null;
     }
 
-    /** Returns the attributes that the registry does not have. */
+    /** Returns the attributes that the registry does not have, without zero values. */
     private static JsonObject attributes(JsonBody body, int port, JsonArray ports) {
-        JsonObject attributes = new JsonObject();
-        if (!body.object("TaggedAddresses").isEmpty()) {
-            attributes.put(Attributes.TAGGED_ADDRESSES, taggedAddresses(body));
-        }
+        JsonObject attributes = JsonObject.of(Attributes.TAGGED_ADDRESSES, taggedAddresses(body));
         JsonBody locality = body.part(body.object("Locality"));
-        String region = locality.text("Region");
+        attributes.put(Attributes.REGION, locality.text("Region"));
         locality.ignore("Zone");
         locality.refuseUnread();
-        if (!region.isEmpty()) {
-            attributes.put(Attributes.REGION, region);
-        }
         String socket = body.optional(() -> body.text("SocketPath"), "");
         if (!socket.isEmpty() && (port != 0 || body.isSet("Address"))) {
             body.refuseFault("Invalid service: SocketPath cannot be combined with an address or a port");
-        } else if (!socket.isEmpty()) {
+        } else {
             attributes.put(Attributes.SOCKET_PATH, socket);
         }
-        if (!ports.isEmpty()) {
-            attributes.put(Attributes.PORTS, ports);
-        }
-        if (body.flag("EnableTagOverride")) {
-            attributes.put(Attributes.ENABLE_TAG_OVERRIDE, true);
-        }
+        attributes.put(Attributes.PORTS, ports).put(Attributes.ENABLE_TAG_OVERRIDE, body.flag("EnableTagOverride"));
+        attributes.getMap().values().removeAll(List.of("", false, new JsonArray(), new JsonObject()));
         return attributes;
     }
 

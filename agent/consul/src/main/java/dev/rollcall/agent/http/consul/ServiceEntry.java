@@ -38,9 +38,8 @@ record ServiceEntry(
     /** Returns the entry of an agent that holds the store, in the service {@code consul}. */
     static ServiceEntry ofServer(Nodes.Server server, Node node) {
         Instance member = server.instance();
-        InstanceDetails details = member.details()
-                .withAttributes(
-                        ServiceAttributes.NONE.withNames("", Nodes.SERVICE).withAddressInherited(true));
+        ServiceAttributes named = ServiceAttributes.NONE.withNames("", Nodes.SERVICE);
+        InstanceDetails details = member.details().withAttributes(named.withAddressInherited(true));
         return new ServiceEntry(member.withDetails(details), SERVER, node, node.index(), Map.of(), false);
     }
 

@@ -6,7 +6,6 @@ import dev.rollcall.agent.http.Bodies;
 import dev.rollcall.agent.http.ListResponses;
 import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.http.consul.common.BlockingParameters;
-import dev.rollcall.agent.http.consul.common.BlockingQueries;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.consul.query.Schema;
 import dev.rollcall.agent.http.consul.query.TableQueries;
@@ -38,15 +37,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Routes below {@code /v1/agent} that read the services of this agent and their health. */
-record ServiceRoutes(
-        LocalServices services,
-        Lookup lookup,
-        TableQueries queries,
-        BlockingQueries waiting,
-        AgentInfo agent,
-        Gate gate) {
-    private static final Elements<Local> SERVICES =
-            new Elements<>(Schema.SERVICES, service -> service.entry().serviceJson());
+record ServiceRoutes(LocalServices services, TableQueries queries, AgentInfo agent, Gate gate) {
     private static final String MAINTENANCE = "maintenance";
     /** As in Consul; 429 is a warning for load balancers and for Consul's HTTP checks. */
     private static final Map<String, Integer> HEALTH_STATUS =
@@ -88,7 +79,8 @@ record ServiceRoutes(
     }
 
     void services(RoutingContext context) {
-        local(context, all -> sendById(context, SERVICES, all.stream(), Local::id, this::agentService));
+        Elements<Local> kind = new Elements<>(Schema.SERVICES, this::agentService, one -> one.entry.serviceJson());
+        local(context, all -> sendById(context, kind, all.stream(), Local::id));
     }
 
     void checks(RoutingContext context) {
@@ -98,32 +90,26 @@ record ServiceRoutes(
         Consumer<List<CheckView>> respond = views -> local(context, all -> {
             Stream<Check> own = storedChecks(agent.node()).map(check -> check.with(views));
             Stream<Check> ofServices = all.stream().flatMap(service -> service.checks().stream());
-            sendById(context, NodeRoutes.CHECKS, Stream.concat(own, ofServices), Check::id, Check::json);
+            sendById(context, NodeRoutes.CHECKS, Stream.concat(own, ofServices), Check::id);
         });
         TableQueries.read(context, ofNode, respond);
     }
 
     /** Sends an object with sorted keys, as Go does. An id that is taken gets the name of its service as a prefix. */
-    private <T> void sendById(
-            RoutingContext context,
-            Elements<T> kind,
-            Stream<T> all,
-            Function<T, String> id,
-            Function<T, JsonObject> json) {
-        ListResponses.Format<Map.Entry<String, T>> format = new ListResponses.Format<>(
-                "{",
-                "}",
-                one -> ConsulResponse.pieces(context, Json.encode(one.getKey()) + ":", json.apply(one.getValue())));
+    private <T> void sendById(RoutingContext context, Elements<T> kind, Stream<T> all, Function<T, String> id) {
+        Function<T, JsonObject> json = kind.json();
         queries.select(context, kind, all, found -> {
             Map<String, T> byId = new TreeMap<>();
             found.forEach(one -> {
                 if (byId.putIfAbsent(id.apply(one), one) != null) {
                     JsonObject shown = json.apply(one);
-                    byId.putIfAbsent(
-                            shown.getString("Service", shown.getString("ServiceName")) + "/" + id.apply(one), one);
+                    String service = shown.getString("Service", shown.getString("ServiceName"));
+                    byId.putIfAbsent(service + "/" + id.apply(one), one);
                 }
             });
-            queries.send(context, format, byId.entrySet().stream());
+            ListResponses.Format<String> format = new ListResponses.Format<>(
+                    "{", "}", key -> ConsulResponse.pieces(context, Json.encode(key) + ":", json.apply(byId.get(key))));
+            queries.send(context, format, byId.keySet().stream());
         });
     }
 
@@ -139,10 +125,12 @@ record ServiceRoutes(
             Instance instance = service.entry().instance();
             Supplier<Future<Boolean>> unchanged = () -> services.find(instance.service(), instance.id())
                     .map(found -> found.isPresent() && known.equals(hash(Local.of(found.get(), agent.datacenter()))));
+            Lookup lookup = queries.lookup();
             UnaryOperator<Runnable> subscribe = wake -> lookup.observe(
                     instance.service(),
                     (view, reset) -> unchanged.get().expecting(same -> same).onFailure(changed -> wake.run()))::close;
-            waiting.await(context, timeoutMs, subscribe, changed -> withService(context, now -> send(context, now)));
+            queries.waiting()
+                    .await(context, timeoutMs, subscribe, changed -> withService(context, now -> send(context, now)));
         });
     }
 

@@ -14,11 +14,11 @@ import dev.rollcall.agent.http.Problem;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.local.DrainCancelledException;
 import dev.rollcall.registry.local.Handover;
 import dev.rollcall.registry.local.LocalService;
-import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
@@ -34,20 +34,14 @@ import java.util.concurrent.TimeoutException;
  * @param responses without a limit of its own
  */
 record AgentHandlers(
-        LocalServices services,
-        EndpointTable table,
-        Registrar registrar,
-        AgentView agent,
-        Catalog catalog,
-        ListResponses responses,
-        Gate gate) {
+        Registry registry, Registrar registrar, AgentView agent, Catalog catalog, ListResponses responses, Gate gate) {
     static final int MAX_BODY_BYTES = 16 * 1024;
     private static final List<String> DRAIN_FIELDS = List.of("service", "undo", "untilRestart");
     private static final List<String> HANDOVER_FIELDS = List.of("for", "undo");
 
     void show(RoutingContext context) {
         ReadScope scope = ReadScope.of(ApiRequest.of(context));
-        LocalViews.of(ApiRequest.of(context), services, gate)
+        LocalViews.of(ApiRequest.of(context), registry.services(), gate)
                 .compose(local -> scope.filter(gate.refusals().registrations(), Refusals.Registration::service)
                         .compose(refused -> scope.coversAll().onSuccess(readsAll -> {
                             ListBody<?> body = describe(local, refused);
@@ -61,8 +55,9 @@ record AgentHandlers(
     }
 
     private ListBody<LocalService> describe(List<LocalService> local, List<Refusals.Registration> refused) {
+        EndpointTable table = registry.table();
         CatalogStatus index = catalog.status();
-        ProbeProblems.Current checkProblem = services.checkProblems().current();
+        ProbeProblems.Current checkProblem = registry.services().checkProblems().current();
         JsonObject ofCatalog = JsonObject.of("state", index.state().text())
                 .put("instances", index.instances())
                 .put("bytes", index.bytes())
@@ -71,19 +66,16 @@ record AgentHandlers(
                 .put("services", table.heldServices())
                 .put("bytes", table.heapBytes())
                 .put("limitBytes", table.maxBytes());
-        JsonObject head = new JsonObject()
-                .put("id", agent.id())
-                .put("role", agent.role())
+        JsonObject head = JsonObject.of("id", agent.id(), "role", agent.role())
                 .put("upstream", agent.upstream().get())
                 .put("checkProblem", checkProblem == null ? null : checkProblem.text())
-                .put("datacenter", services.site().datacenter())
-                .put("siteProblem", services.site().refusal())
+                .put("datacenter", registry.services().site().datacenter())
+                .put("siteProblem", registry.services().site().refusal())
                 .put("catalog", ofCatalog)
                 .put("table", ofTable);
         if (agent.holdsStore().getAsBoolean()) {
-            head.put(
-                    "capacity",
-                    JsonObject.of("instances", table.ordinaryInstances(), "limit", RegistryCapacity.of(table)));
+            long limit = RegistryCapacity.of(table);
+            head.put("capacity", JsonObject.of("instances", table.ordinaryInstances(), "limit", limit));
         }
         head.put("authentication", gate.isAuthenticationEnabled());
         if (!refused.isEmpty()) {
@@ -116,14 +108,13 @@ record AgentHandlers(
             throw RequestBody.invalid("send the body {\"for\":\"60s\"}, {\"undo\":true}, or none");
         }
         Duration time = body.duration("for", Handover.DEFAULT_TIME);
+        Handover handover = registry.services().handover();
+        JsonObject named = JsonObject.of("agent", agent.id());
         Permit.of(ApiRequest.of(context))
                 .requireAgent()
-                .compose(owner -> {
-                    JsonObject result = JsonObject.of("agent", agent.id());
-                    return body.flag("undo")
-                            ? services.handover().cancel().map(result)
-                            : services.handover().announce(time).map(until -> result.put("until", until.toString()));
-                })
+                .compose(owner -> body.flag("undo")
+                        ? handover.cancel().map(named)
+                        : handover.announce(time).map(until -> named.put("until", until.toString())))
                 .onComplete(result -> DiscoveryRoutes.json(context, result), context::fail);
     }
 

@@ -32,6 +32,7 @@ import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Targets;
@@ -49,7 +50,6 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -87,7 +87,7 @@ public final class DiscoveryRoutes {
     private static final String SOURCE = "source";
 
     private final UnknownParameters unknown = new UnknownParameters();
-    private final Lookup lookup;
+    private final EndpointTable lookup;
     private final Catalog catalog;
     private final DnsResolver dns;
     private final AgentHandlers agent;
@@ -124,7 +124,7 @@ public final class DiscoveryRoutes {
         this.lookup = registry.table();
         this.catalog = catalog;
         this.dns = dns;
-        this.agent = new AgentHandlers(registry.services(), registry.table(), registrar, agent, catalog, lookups, gate);
+        this.agent = new AgentHandlers(registry, registrar, agent, catalog, lookups, gate);
         this.limits = limits;
         this.lists = new ListResponses(limits.lists());
     }
@@ -136,9 +136,11 @@ public final class DiscoveryRoutes {
     /** @param all whether events contain all instances, or the endpoints only */
     private EventEncoder<ServiceView> serviceEvents(boolean all) {
         return new EventEncoder<>(
-                "endpoints",
-                (lastSent, view, reset) -> ResponseBodies.update(
-                        lastSent, view, reset, all, lookup.directory().shown()));
+                "endpoints", (sent, view, reset) -> ResponseBodies.update(sent, view, reset, all, shownSite()));
+    }
+
+    private String shownSite() {
+        return lookup.directory().shown();
     }
 
     /** Returns the number of open event streams. */
@@ -163,7 +165,7 @@ public final class DiscoveryRoutes {
         post(router, "/v1/agent/drain", withBody(agent::drain));
         router.post("/v1/agent/handover").failureHandler(InstanceRoutes::fail);
         post(router, "/v1/agent/handover", withBody(agent::handover));
-        post(router, "/v1/services/:name/confirm", new LossConfirmationHandler(agent.table())::confirm);
+        post(router, "/v1/services/:name/confirm", new LossConfirmationHandler(lookup)::confirm);
     }
 
     /** Returns the route of most requests. */
@@ -206,8 +208,8 @@ public final class DiscoveryRoutes {
         return context -> {
             filter(context);
             unknown.report(context, isStream(context) ? List.of("filter", TextSearch.PARAMETER) : LIST_PARAMETERS);
-            conditionsOf(context);
-            String site = isStream(context) ? "" : conditionsOf(context).site();
+            Target conditions = conditionsOf(context);
+            String site = isStream(context) ? "" : conditions.site();
             isSite(context, site);
             catalog.site(site)
                     .map(ofSite -> {
@@ -231,9 +233,8 @@ public final class DiscoveryRoutes {
         if (!sites.shown().isEmpty() || !context.queryParams().contains("site")) {
             throw new RejectedException(404, sites.unknown(site));
         }
-        unknown.report(
-                context,
-                LOOKUP_PARAMETERS.stream().filter(name -> !name.equals("site")).toList());
+        Stream<String> known = LOOKUP_PARAMETERS.stream().filter(name -> !name.equals("site"));
+        unknown.report(context, known.toList());
         return false;
     }
 
@@ -245,10 +246,8 @@ public final class DiscoveryRoutes {
                     all -> ResponseBodies.pagedServices(all, "", "]}", page -> filtered(context, page)));
         } else if (catalog.isLocal()) {
             admitStream(context);
-            EventStream<Selection> stream = stream(
-                    context,
-                    listEvents,
-                    () -> Quality.of(lookup, lookup, catalog.isLocal() && isIncomplete(catalog.all())));
+            Supplier<Quality> quality = () -> Quality.of(lookup, lookup, isIncomplete());
+            EventStream<Selection> stream = stream(context, listEvents, quality);
             stream.open("services", listener -> {
                 LatestSelection readable = new LatestSelection(context, catalog, all -> listener.accept(all, false));
                 ReadScope.of(ApiRequest.of(context)).recheck(readable::update, stream::reset);
@@ -272,20 +271,20 @@ public final class DiscoveryRoutes {
                 (some, all) -> send(context, lists, ResponseBodies.instances(some, all), some.incomplete()),
                 all -> new PagedList<>(
                         ResponseBodies.instances(all, all).format("", ""),
-                        page -> filtered(context, page).map(some -> ResponseBodies.allOf(all.with(some)))));
+                        page -> filtered(context, page).map(ResponseBodies::allOf)));
     }
 
     private void prometheusTargets(RoutingContext context) {
-        ListResponses.Format<Instance> format = new ListResponses.Format<>(
-                "[", instance -> PrometheusTargets.encode(instance).encode(), "]");
+        ListResponses.Format<Instance> format = new ListResponses.Format<>("[", PrometheusTargets::encode, "]");
         selectAll(
                 context,
-                (some, all) -> send(context, lists, format.parts(targets(some).iterator()), some.incomplete()),
-                all -> new PagedList<>(format, page -> filtered(context, page).map(some -> targets(all.with(some)))));
+                (some, all) -> send(
+                        context, lists, format.parts(targets(some.services()).iterator()), some.incomplete()),
+                all -> new PagedList<>(format, page -> filtered(context, page).map(DiscoveryRoutes::targets)));
     }
 
-    private static List<Instance> targets(Selection selection) {
-        return ResponseBodies.allOf(selection).stream()
+    private static List<Instance> targets(List<ServiceView> services) {
+        return ResponseBodies.allOf(services).stream()
                 .filter(instance -> instance.port() != 0)
                 .toList();
     }
@@ -300,8 +299,7 @@ public final class DiscoveryRoutes {
         }
         catalog.search(searches.get(0))
                 .compose(found -> ReadScope.of(ApiRequest.of(context)).filter(found, Instance::service))
-                .onSuccess(found -> send(
-                        context, lists, ResponseBodies.found(found), catalog.isLocal() && isIncomplete(catalog.all())))
+                .onSuccess(found -> send(context, lists, ResponseBodies.found(found), isIncomplete()))
                 .onFailure(context::fail);
     }
 
@@ -375,8 +373,9 @@ public final class DiscoveryRoutes {
         return filter;
     }
 
-    private static boolean isIncomplete(Future<? extends Lookup.Result> list) {
-        return list.succeeded() && list.result().incomplete();
+    private boolean isIncomplete() {
+        Selection all = catalog.isLocal() ? catalog.all().result() : null;
+        return all != null && all.incomplete();
     }
 
     /** Returns the label of the service in the path, which lookups and permissions use. Consul's clients can register any text. */
@@ -414,12 +413,11 @@ public final class DiscoveryRoutes {
 
     private Future<Void> follow(RoutingContext context, List<Target> candidates, boolean all) {
         admitStream(context);
-        Supplier<Quality> quality = () -> Objects.requireNonNullElse(
-                Targets.find(candidates, lookup::inspect)
-                        .map(found -> Quality.of(
-                                lookup, sourceOf(found), found.whole().incomplete()))
-                        .result(),
-                Quality.of(lookup, lookup, false));
+        Supplier<Quality> quality = () -> {
+            Targets.Resolved found = Targets.find(candidates, lookup::inspect).result();
+            boolean incomplete = found != null && found.whole().incomplete();
+            return Quality.of(lookup, found == null ? lookup : sourceOf(found), incomplete);
+        };
         EventStream<ServiceView> stream = stream(context, all ? instanceEvents : endpointEvents, quality);
         try {
             stream.open(
@@ -447,14 +445,13 @@ public final class DiscoveryRoutes {
         boolean all = request.all();
         return Targets.find(candidates, all ? lookup::inspect : lookup::find).compose(resolved -> {
             context.put(SOURCE, sourceOf(resolved));
-            boolean incomplete = DiscoveryErrors.requireListed(
-                            resolved.whole(), resolved.target().site())
-                    .incomplete();
+            Lookup.Found whole = resolved.whole();
+            DiscoveryErrors.requireListed(whole, resolved.target().site());
             String filter = filter(context);
             Future<Iterator<Buffer>> parts = filter.isBlank()
                     ? Future.succeededFuture(shared(resolved, request))
                     : catalog.query(resolved.view(), filter).map(view -> encode(resolved, view, all));
-            return parts.onSuccess(list -> send(context, lookups, list, incomplete))
+            return parts.onSuccess(list -> send(context, lookups, list, whole.incomplete()))
                     .mapEmpty();
         });
     }
@@ -465,20 +462,18 @@ public final class DiscoveryRoutes {
         ServiceView whole = resolved.whole().view();
         return !whole.exists() || resolved.whole().incomplete()
                 ? parts.get()
-                : SharedLists.OF_PROCESS.get(
-                        request.listKey().concat(lookup.directory().shown()), whole, parts);
+                : SharedLists.OF_PROCESS.get(request.listKey().concat(shownSite()), whole, parts);
     }
 
     private Iterator<Buffer> encode(Targets.Resolved resolved, ServiceView view, boolean all) {
-        ListBody<Instance> body = ResponseBodies.service(
-                view, resolved.view(), all, lookup.directory().shown());
-        if (resolved.target().site().isEmpty()
-                && view.instances().stream().anyMatch(one -> !one.site().isEmpty())) {
+        ListBody<Instance> body = ResponseBodies.service(view, resolved.view(), all, shownSite());
+        Target target = resolved.target();
+        if (target.site().isEmpty()
+                && !view.instances().stream().map(Instance::site).allMatch(String::isEmpty)) {
             body.put("failedOverTo", resolved.whole().view().failsOverTo());
         }
-        if (!resolved.target().isWhole()
-                || lookup.directory().links().containsKey(resolved.target().site())) {
-            body.put("target", resolved.target().toString());
+        if (!target.isWhole() || lookup.directory().links().containsKey(target.site())) {
+            body.put("target", target.toString());
         }
         return body.incomplete(resolved.whole().incomplete()).parts("", "");
     }
@@ -548,7 +543,8 @@ public final class DiscoveryRoutes {
     private HttpServerResponse head(RoutingContext context) {
         // Lookups work without a quorum, even after a restart. The Age header shows how old the data is.
         return jsonHead(context)
-                .putHeader("Age", Long.toString(context.get(SOURCE, lookup).ageMs() / 1_000));
+                .putHeader(
+                        "Age", Long.toString(context.<Lookup>get(SOURCE, lookup).ageMs() / 1_000));
     }
 
     static void json(RoutingContext context, JsonObject body) {
@@ -556,8 +552,12 @@ public final class DiscoveryRoutes {
     }
 
     static HttpServerResponse jsonHead(RoutingContext context) {
+        return uncached(context, "application/json");
+    }
+
+    static HttpServerResponse uncached(RoutingContext context, String type) {
         return context.response()
-                .putHeader(HttpHeaders.CONTENT_TYPE, "application/json")
+                .putHeader(HttpHeaders.CONTENT_TYPE, type)
                 .putHeader(HttpHeaders.CACHE_CONTROL, "no-store");
     }
 

@@ -5,8 +5,6 @@ import dev.rollcall.agent.http.body.PacedResponse;
 import dev.rollcall.agent.http.discovery.EventEncoder.Quality;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpHeaders;
-import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
 import java.lang.ref.SoftReference;
 import java.util.Collections;
@@ -31,7 +29,6 @@ final class EventStream<T> {
     private static final Buffer HEARTBEAT = Buffer.buffer(":\n\n");
 
     private final RoutingContext context;
-    private final HttpServerResponse response;
     private final PacedResponse paced;
     private final Supplier<Quality> currentQuality;
     private final EventEncoder<T> encoder;
@@ -62,7 +59,6 @@ final class EventStream<T> {
             long heartbeatMs,
             Runnable onEnd) {
         this.context = context;
-        this.response = context.response();
         this.paced = new PacedResponse(context);
         this.currentQuality = currentQuality;
         this.encoder = encoder;
@@ -79,13 +75,11 @@ final class EventStream<T> {
     void open(String title, Function<BiConsumer<T, Boolean>, Subscription> subscribe) {
         // A refusal needs an untouched response. The first state arrives in a later task.
         subscription = subscribe.apply(this::offer);
-        response.setChunked(true)
-                .putHeader(HttpHeaders.CONTENT_TYPE, "text/event-stream")
-                .putHeader(HttpHeaders.CACHE_CONTROL, "no-store");
+        DiscoveryRoutes.uncached(context, "text/event-stream").setChunked(true);
         // Confirm the request immediately, even if there is no list yet.
         write(Buffer.buffer(": " + title + "\n\n"));
         heartbeat = context.vertx().setPeriodic(heartbeatMs, ignored -> sendHeartbeat());
-        ClientDisconnect.handle(response, this::end);
+        ClientDisconnect.handle(context.response(), this::end);
     }
 
     private void offer(T state, boolean reset) {
@@ -162,7 +156,7 @@ final class EventStream<T> {
     /** Disconnects the client, which opens the stream again. */
     void reset() {
         if (!ended) {
-            response.reset();
+            context.response().reset();
             end();
         }
     }

@@ -70,7 +70,7 @@ public final class HistoryRoutes {
                 ? scope.read(service, () -> reader.read(query))
                 : reader.read(query)
                         .compose(all -> scope.filter(
-                                        all.events(), event -> event.change().service())
+                                        all.events(), one -> one.change().service())
                                 .map(some -> new Result(some, all.next(), all.stale())));
     }
 
@@ -111,10 +111,7 @@ public final class HistoryRoutes {
 
     private static long time(RoutingContext context, String name, Instant now, long defaultValue) {
         String text = context.request().getParam(name);
-        if (text == null) {
-            return defaultValue;
-        }
-        Long timeMs = PointInTime.parseMs(text, now);
+        Long timeMs = text == null ? Long.valueOf(defaultValue) : PointInTime.parseMs(text, now);
         if (timeMs == null) {
             throw RequestBody.invalid("invalid value " + name + "=" + text
                     + ": use a duration before now (90s, 15m, 1h30m, 7d), a time like 2026-01-31T03:12:00Z, or"

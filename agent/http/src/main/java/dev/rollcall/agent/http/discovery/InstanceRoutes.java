@@ -37,7 +37,6 @@ import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
-import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonArray;
@@ -57,6 +56,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -118,39 +118,37 @@ public final class InstanceRoutes {
     }
 
     private void mountFailover(Router router, String path, Function<RoutingContext, String> service) {
-        Function<ServiceView, JsonObject> encode =
-                view -> TrafficReport.ofFailover(view, rules.table().directory());
-        BiFunction<RoutingContext, RequestBody, Future<JsonObject>> set = (context, body) -> rules.setFailover(
-                        permit(context), service.apply(context), Failover.decode(body), body.flag("force"))
-                .map(encode);
-        write(router.put(path), withBody(FAILOVER_FIELDS, set));
+        write(router.put(path), withBody(FAILOVER_FIELDS, (context, body) -> {
+            String name = service.apply(context);
+            return encodeFailover(rules.setFailover(permit(context), name, Failover.decode(body), body.flag("force")));
+        }));
         write(
                 router.delete(path),
-                context -> rules.setFailover(permit(context), service.apply(context), null, false)
-                        .map(encode));
+                context -> encodeFailover(rules.setFailover(permit(context), service.apply(context), null, false)));
         read(router.get(path), context -> {
             String name = service.apply(context);
             ReadScope scope = name.equals(Rules.DEFAULT) ? ReadScope.OPEN : ReadScope.of(ApiRequest.of(context));
-            scope.read(name, () -> rules.read(name))
-                    .map(encode)
-                    .onComplete(body -> DiscoveryRoutes.json(context, body), context::fail);
+            return encodeFailover(scope.read(name, () -> rules.read(name)));
         });
         router.route(path).handler(AllowedMethods.refuse("GET, HEAD, PUT, DELETE", Problem::send));
     }
 
-    private void read(Route route, Handler<RoutingContext> handler) {
-        route.method(HttpMethod.HEAD)
-                .failureHandler(InstanceRoutes::fail)
-                .handler(ApiRequest.handler(gate::identifyLookup))
-                .handler(handler);
+    private Future<JsonObject> encodeFailover(Future<ServiceView> service) {
+        return service.map(view -> TrafficReport.ofFailover(view, rules.table().directory()));
+    }
+
+    private void read(Route route, Function<RoutingContext, Future<JsonObject>> handler) {
+        mount(route.method(HttpMethod.HEAD), gate::identifyLookup, handler);
     }
 
     private void write(Route route, Function<RoutingContext, Future<JsonObject>> handler) {
-        route.failureHandler(InstanceRoutes::fail)
-                .handler(new CrossOriginFilter(Problem::send))
-                .handler(ApiRequest.handler(gate::identifyWriter))
-                .handler(context ->
-                        handler.apply(context).onComplete(body -> DiscoveryRoutes.json(context, body), context::fail));
+        mount(route.handler(new CrossOriginFilter(Problem::send)), gate::identifyWriter, handler);
+    }
+
+    private void mount(Route route, Consumer<ApiRequest> identify, Function<RoutingContext, Future<JsonObject>> body) {
+        route.failureHandler(InstanceRoutes::fail).handler(ApiRequest.handler(identify));
+        route.handler(
+                context -> body.apply(context).onComplete(json -> DiscoveryRoutes.json(context, json), context::fail));
     }
 
     /** The body counts towards the limit of all bodies until its request has ended. */
@@ -179,9 +177,8 @@ public final class InstanceRoutes {
     }
 
     private Future<JsonObject> delete(RoutingContext context) {
-        return registrar
-                .deregister(permit(context), serviceOf(context), context.pathParam("id"))
-                .map(InstanceRoutes::labels);
+        String id = context.pathParam("id");
+        return registrar.deregister(permit(context), serviceOf(context), id).map(InstanceRoutes::labels);
     }
 
     private Future<JsonObject> report(RoutingContext context, RequestBody body) {
@@ -263,10 +260,9 @@ public final class InstanceRoutes {
         return encodeSplit(rules.set(permit(context), serviceOf(context), split, body.flag("force")));
     }
 
-    private void showSplit(RoutingContext context) {
+    private Future<JsonObject> showSplit(RoutingContext context) {
         String service = serviceOf(context);
-        encodeSplit(ReadScope.of(ApiRequest.of(context)).read(service, () -> rules.read(service)))
-                .onComplete(body -> DiscoveryRoutes.json(context, body), context::fail);
+        return encodeSplit(ReadScope.of(ApiRequest.of(context)).read(service, () -> rules.read(service)));
     }
 
     private static Future<JsonObject> encodeSplit(Future<ServiceView> service) {
@@ -274,16 +270,14 @@ public final class InstanceRoutes {
     }
 
     private Future<JsonObject> checks(RoutingContext context) {
-        return registrar
-                .readChecks(permit(context), serviceOf(context), context.pathParam("id"))
-                .map(checks -> JsonObject.of("checks", checks));
+        String id = context.pathParam("id");
+        return registrar.readChecks(permit(context), serviceOf(context), id).map(all -> JsonObject.of("checks", all));
     }
 
     private Future<JsonObject> register(RoutingContext context, RequestBody body) {
         JsonReader ports = body.child("ports");
-        if (!body.has("service")
-                || !body.has("address")
-                || (body.number("port") == 0 && ports.source().isEmpty())) {
+        boolean named = body.has("service") && body.has("address");
+        if (!named || (body.number("port") == 0 && ports.source().isEmpty())) {
             throw RequestBody.invalid("service, address and a port from 1 to 65535 are required");
         }
         ServiceDefinition.Builder definition = ServiceDefinition.registeredAs(body.text("service"))
@@ -331,13 +325,13 @@ public final class InstanceRoutes {
                 .map(id -> JsonObject.of("service", service, "id", id));
     }
 
-    private void list(RoutingContext context) {
+    private Future<JsonObject> list(RoutingContext context) {
         String service = context.request().getParam("service");
-        external.services()
+        return external.services()
                 .matching(one -> service == null || one.service().equals(Labels.of(service)))
                 .compose(all -> ReadScope.of(ApiRequest.of(context)).filter(all, ExternalServices.Entry::service))
                 .map(readable -> readable.stream().map(InstanceRoutes::encode).toList())
-                .onComplete(list -> DiscoveryRoutes.json(context, JsonObject.of("instances", list)), context::fail);
+                .map(list -> JsonObject.of("instances", list));
     }
 
     private static JsonObject encode(ExternalServices.Entry one) {

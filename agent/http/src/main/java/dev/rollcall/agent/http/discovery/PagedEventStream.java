@@ -11,7 +11,6 @@ import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpHeaders;
 import io.vertx.ext.web.RoutingContext;
 import java.util.concurrent.TimeUnit;
 
@@ -38,9 +37,7 @@ final class PagedEventStream implements PartStream.Source {
 
     /** Completes when the stream has ended. */
     static Future<Void> open(RoutingContext context, Catalog catalog, long heartbeatMs) {
-        context.response()
-                .putHeader(HttpHeaders.CONTENT_TYPE, "text/event-stream")
-                .putHeader(HttpHeaders.CACHE_CONTROL, "no-store");
+        DiscoveryRoutes.uncached(context, "text/event-stream");
         PagedEventStream events = new PagedEventStream(context, catalog, heartbeatMs);
         Subscription subscription = catalog.subscribe(events::wake);
         ClientDisconnect.handle(context.response(), events::wake);

@@ -14,7 +14,7 @@ final class PrometheusTargets {
 
     private PrometheusTargets() {}
 
-    static JsonObject encode(Instance instance) {
+    static String encode(Instance instance) {
         JsonObject labels = new JsonObject()
                 .put(PREFIX + "service", instance.service())
                 .put(PREFIX + "id", instance.id())
@@ -33,6 +33,7 @@ final class PrometheusTargets {
                         PREFIX + "meta_" + NOT_IN_LABEL_NAMES.matcher(key).replaceAll("_"), value));
         instance.ports()
                 .forEach((name, port) -> labels.put(PREFIX + "port_" + name.replace('-', '_'), port.toString()));
-        return JsonObject.of("targets", JsonArray.of(instance.hostPort()), "labels", labels);
+        return JsonObject.of("targets", JsonArray.of(instance.hostPort()), "labels", labels)
+                .encode();
     }
 }

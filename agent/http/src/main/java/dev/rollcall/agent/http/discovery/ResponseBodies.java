@@ -113,7 +113,8 @@ final class ResponseBodies {
      */
     static ListBody<Instance> instances(Selection selection, Selection unfiltered) {
         Map<String, TrafficReport> current = new HashMap<>();
-        return new ListBody<>(JsonObject.of("index", selection.index()), "instances", allOf(selection), instance -> {
+        List<Instance> all = allOf(selection.services());
+        return new ListBody<>(JsonObject.of("index", selection.index()), "instances", all, instance -> {
             ServiceView service = unfiltered.service(instance.service());
             if (service == null) {
                 return record(instance);
@@ -124,10 +125,8 @@ final class ResponseBodies {
         });
     }
 
-    static List<Instance> allOf(Selection selection) {
-        return selection.services().stream()
-                .flatMap(view -> view.instances().stream())
-                .toList();
+    static List<Instance> allOf(List<ServiceView> services) {
+        return services.stream().flatMap(view -> view.instances().stream()).toList();
     }
 
     /** Returns the number of instances in each status that occurs. */

@@ -4,6 +4,7 @@ import dev.rollcall.agent.access.Gate;
 import dev.rollcall.agent.access.ReadScope;
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.ServiceRules;
@@ -52,11 +53,11 @@ public record SiteRoutes(EndpointTable table, Catalog catalog, KeyValue store, G
                             .limit(MAX_FAILOVERS)
                             .map(view -> TrafficReport.ofFailover(view, sites))
                             .toList();
-                    return JsonObject.of(
-                                    "site", sites.own(), "named", !sites.name().isEmpty(), "links", links)
-                            .put(
-                                    "defaultFailover",
-                                    sites.failoverOf(ServiceRules.NONE).encode())
+                    Failover byDefault = sites.failoverOf(ServiceRules.NONE);
+                    return JsonObject.of("site", sites.own())
+                            .put("named", !sites.name().isEmpty())
+                            .put("links", links)
+                            .put("defaultFailover", byDefault.encode())
                             .put("failovers", failovers)
                             .put("failoversOmitted", ruled.result().size() - failovers.size());
                 }))

@@ -5,6 +5,7 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Split;
+import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -47,11 +48,8 @@ final class TrafficReport {
 
     /** Returns the rule of failover that applies to a service, and the sites that it uses now. */
     static JsonObject ofFailover(ServiceView view, SiteDirectory sites) {
-        return JsonObject.of(
-                        "service",
-                        view.name(),
-                        "failover",
-                        sites.failoverOf(view.rules()).encode())
+        return JsonObject.of("service", view.name())
+                .put("failover", sites.failoverOf(view.rules()).encode())
                 .put("default", view.rules().failover() == null)
                 .put("localEndpoints", view.endpoints().size())
                 .put("failedOverTo", view.failsOverTo());
@@ -71,9 +69,8 @@ final class TrafficReport {
 
     private String whyIdle(Instance instance) {
         if (!instance.isEndpoint()) {
-            return instance.status().getsTraffic()
-                    ? "its address is invalid"
-                    : "it is " + instance.status().text();
+            Status status = instance.status();
+            return status.getsTraffic() ? "its address is invalid" : "it is " + status.text();
         }
         return "the split gives 0 % to " + describe(split.partOf(instance));
     }

@@ -39,12 +39,9 @@ final class UnknownParameters {
         if (!names.isEmpty()) {
             context.response().putHeader(HEADER, names);
             if (isNew(names)) {
-                LOG.warn(
-                        "lookup: ignoring unknown parameters from {}: {}; {} takes {}",
-                        context.request().remoteAddress(),
-                        names,
-                        context.currentRoute().getPath(),
-                        known);
+                var client = context.request().remoteAddress();
+                String route = context.currentRoute().getPath();
+                LOG.warn("lookup: ignoring unknown parameters from {}: {}; {} takes {}", client, names, route, known);
             }
         }
     }

@@ -21,17 +21,13 @@ public record BlockingParameters(long index, long waitMs) {
 
     /** @throws RejectedException if the parameters of the request are invalid */
     public static BlockingParameters parse(RoutingContext context) {
-
-        long waitMs = DEFAULT_WAIT_MS;
         String wait = context.request().getParam("wait", "");
-        if (!wait.isEmpty()) {
-            Duration duration = GoDuration.parse(wait);
-            if (duration == null) {
-                throw new RejectedException(
-                        400, "Invalid wait time: use a number with a unit, for example wait=30s or wait=5m");
-            }
-            waitMs = duration.isZero() ? DEFAULT_WAIT_MS : Math.max(1, Math.min(duration.toMillis(), MAX_WAIT_MS));
+        Duration duration = wait.isEmpty() ? Duration.ZERO : GoDuration.parse(wait);
+        if (duration == null) {
+            throw new RejectedException(
+                    400, "Invalid wait time: use a number with a unit, for example wait=30s or wait=5m");
         }
+        long waitMs = duration.isZero() ? DEFAULT_WAIT_MS : Math.max(1, Math.min(duration.toMillis(), MAX_WAIT_MS));
         String index = context.request().getParam("index", "");
         try {
             return new BlockingParameters(index.isEmpty() ? 0 : Long.parseUnsignedLong(index), waitMs);

@@ -52,13 +52,10 @@ public final class CommonParameters {
     /** @throws RejectedException if the parameter {@code dc} names another datacenter */
     public static void requireDatacenter(RoutingContext context, SiteDirectory sites) {
         if (!site(context).isEmpty() && !sites.isOwn(site(context))) {
-            String reason = sites.links().isEmpty()
-                    ? ""
-                    : ", and the catalog of " + String.join(", ", sites.links().keySet());
-            throw new RejectedException(
-                    500,
-                    "No path to datacenter '" + context.request().getParam("dc") + "': this agent serves '"
-                            + sites.own() + "' only" + reason);
+            String linked = String.join(", ", sites.links().keySet());
+            String served = "'" + sites.own() + "' only" + (linked.isEmpty() ? "" : ", and the catalog of " + linked);
+            String given = context.request().getParam("dc");
+            throw new RejectedException(500, "No path to datacenter '" + given + "': this agent serves " + served);
         }
     }
 

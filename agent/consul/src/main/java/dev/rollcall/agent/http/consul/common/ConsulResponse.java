@@ -35,18 +35,12 @@ public final class ConsulResponse {
      * @param knownLeader whether the store has a leader
      */
     public static void setMeta(RoutingContext context, long index, long ageMs, boolean knownLeader) {
+        String fresh = context.request().params().contains("consistent") ? "consistent" : "leader";
         context.response()
                 .putHeader(INDEX, Long.toString(Math.max(1, index)))
                 .putHeader(KNOWN_LEADER, Boolean.toString(knownLeader))
                 .putHeader(LAST_CONTACT, Long.toString(Math.max(0, ageMs)))
-                .putHeader(CONSISTENCY, consistency(context));
-    }
-
-    private static String consistency(RoutingContext context) {
-        if (context.request().params().contains("stale")) {
-            return "stale";
-        }
-        return context.request().params().contains("consistent") ? "consistent" : "leader";
+                .putHeader(CONSISTENCY, context.request().params().contains("stale") ? "stale" : fresh);
     }
 
     /**

@@ -38,8 +38,7 @@ public final class ProcessRoutes {
     }
 
     public static void host(RoutingContext context, String hostName) {
-        JsonObject host = new JsonObject()
-                .put("hostname", hostName)
+        JsonObject host = JsonObject.of("hostname", hostName)
                 .put("os", System.getProperty("os.name").toLowerCase(Locale.ROOT))
                 .put("kernelArch", System.getProperty("os.arch"));
         long nowNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());

@@ -43,10 +43,8 @@ record JsonFields(Schema schema) implements FilterFields<Selector, JsonObject> {
                 }
                 return false;
             }
-            Object inner = value instanceof JsonObject object
-                    ? object.getValue(selector.path().get(depth))
-                    : null;
-            return anyMatches(inner, depth + 1, checkpoint);
+            String field = selector.path().get(depth);
+            return anyMatches(value instanceof JsonObject json ? json.getValue(field) : null, depth + 1, checkpoint);
         }
     }
 
@@ -92,8 +90,7 @@ record JsonFields(Schema schema) implements FilterFields<Selector, JsonObject> {
             try {
                 long number = Long.parseLong(value);
                 return new FieldTest(
-                        selector,
-                        (actual, checkpoint) -> actual instanceof Number other && other.longValue() == number);
+                        selector, (actual, checkpoint) -> actual instanceof Number own && own.longValue() == number);
             } catch (NumberFormatException notWhole) {
                 throw new FilterException(position, name + " is an integer, but '" + value + "' is not");
             }

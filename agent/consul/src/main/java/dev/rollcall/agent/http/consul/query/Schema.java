@@ -15,10 +15,10 @@ public final class Schema {
             .node("Node.", "Meta")
             .service("Service.", "Service")
             .check("Checks.")
-            .put("Checks", Kind.LIST);
+            .add(Kind.LIST, "", "Checks");
 
     /** Elements of {@code /v1/catalog/service}. */
-    public static final Schema CATALOG = new Schema().node("", "NodeMeta").service("Service", "ServiceName");
+    public static final Schema CATALOG = new Schema().node("", "NodeMeta").service("Service", "Name");
 
     /** Elements of {@code /v1/catalog/nodes}. */
     public static final Schema NODES = new Schema().node("", "Meta");
@@ -31,10 +31,9 @@ public final class Schema {
 
     /** Elements of {@code /v1/agent/members}. */
     public static final Schema MEMBERS = new Schema()
-            .texts("", "Name", "Addr")
-            .put("Port", Kind.NUMBER)
-            .put("Status", Kind.NUMBER)
-            .put("Tags", Kind.MAP);
+            .add(Kind.TEXT, "", "Name", "Addr")
+            .add(Kind.NUMBER, "", "Port", "Status")
+            .add(Kind.MAP, "", "Tags");
 
     private final Map<String, Kind> fields = new TreeMap<>();
 
@@ -44,39 +43,30 @@ public final class Schema {
         return fields;
     }
 
-    private Schema put(String path, Kind kind) {
-        fields.put(path, kind);
-        return this;
-    }
-
-    private Schema texts(String prefix, String... names) {
+    private Schema add(Kind kind, String prefix, String... names) {
         for (String name : names) {
-            put(prefix + name, Kind.TEXT);
+            fields.put(prefix + name, kind);
         }
         return this;
     }
 
     private Schema node(String prefix, String meta) {
-        return texts(prefix, "ID", "Node", "Address", "Datacenter")
-                .put(prefix + "TaggedAddresses", Kind.MAP)
-                .put(prefix + meta, Kind.MAP);
+        return add(Kind.TEXT, prefix, "ID", "Node", "Address", "Datacenter")
+                .add(Kind.MAP, prefix, "TaggedAddresses", meta);
     }
 
     private Schema service(String prefix, String name) {
-        return texts(prefix, "ID", "Address", "Kind")
-                .put(name.startsWith(prefix) ? name : prefix + name, Kind.TEXT)
-                .put(prefix + "Port", Kind.NUMBER)
-                .put(prefix + "Tags", Kind.LIST)
-                .put(prefix + "Meta", Kind.MAP)
-                .put(prefix + "TaggedAddresses", Kind.OBJECTS)
-                .put(prefix + "EnableTagOverride", Kind.BOOLEAN)
-                .put(prefix + "Weights.Passing", Kind.NUMBER)
-                .put(prefix + "Weights.Warning", Kind.NUMBER)
-                .put(prefix + "Connect.Native", Kind.BOOLEAN);
+        return add(Kind.TEXT, prefix, "ID", "Address", "Kind", name)
+                .add(Kind.NUMBER, prefix, "Port", "Weights.Passing", "Weights.Warning")
+                .add(Kind.LIST, prefix, "Tags")
+                .add(Kind.MAP, prefix, "Meta")
+                .add(Kind.OBJECTS, prefix, "TaggedAddresses")
+                .add(Kind.BOOLEAN, prefix, "EnableTagOverride", "Connect.Native");
     }
 
     private Schema check(String prefix) {
-        return texts(prefix, "CheckID", "Name", "Node", "Notes", "Output", "ServiceID", "ServiceName", "Status", "Type")
-                .put(prefix + "ServiceTags", Kind.LIST);
+        return add(Kind.TEXT, prefix, "CheckID", "Name", "Node", "Notes", "Output", "Status", "Type")
+                .add(Kind.TEXT, prefix, "ServiceID", "ServiceName")
+                .add(Kind.LIST, prefix, "ServiceTags");
     }
 }

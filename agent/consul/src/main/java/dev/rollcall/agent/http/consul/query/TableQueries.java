@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * Responds to queries on the endpoint table: waits for a change if the request asks for it, applies the filter, and sends
  * the result with its index. Thread-safe.
  */
-public final class TableQueries {
+public record TableQueries(
+        Lookup lookup, Catalog catalog, ListResponses lists, BlockingQueries waiting, TableIndexes indexes) {
     /**
      * How long a query waits whose index this agent does not know yet. The client got it from another agent, or before
      * the store was restored from a backup.
@@ -42,13 +43,6 @@ public final class TableQueries {
     /** Parameters that change the content of an unfiltered response. */
     private static final List<String> CONTENT_PARAMETERS =
             List.of("passing", "tag", "node-meta", "near", "pretty", "dc");
-
-    private final Lookup lookup;
-    private final Catalog catalog;
-
-    private final ListResponses lists;
-    private final BlockingQueries waiting;
-    private final TableIndexes indexes = new TableIndexes();
 
     /**
      * Elements of a response.
@@ -64,11 +58,7 @@ public final class TableQueries {
     }
 
     public TableQueries(Lookup lookup, Catalog catalog, ListResponses lists, BlockingQueries waiting) {
-        this.lookup = lookup;
-        this.catalog = catalog;
-
-        this.lists = lists;
-        this.waiting = waiting;
+        this(lookup, catalog, lists, waiting, new TableIndexes());
     }
 
     /** Returns the queries of a site, which has indexes of its own. */
@@ -103,8 +93,7 @@ public final class TableQueries {
         if (filter == null) {
             return Future.succeededFuture(content.toList());
         }
-        return catalog.run(deadline -> content.filter(
-                        one -> filter.test(elements.tested().apply(one), deadline))
+        return catalog.run(deadline -> content.filter(one -> filter.test(elements.tested.apply(one), deadline))
                 .toList());
     }
 
@@ -132,11 +121,6 @@ public final class TableQueries {
 
     public static boolean hasFilter(RoutingContext context) {
         return !context.request().getParam("filter", "").isBlank();
-    }
-
-    /** Refuses an invalid filter, before a query waits. */
-    public static void checkFilter(RoutingContext context, Elements<?> elements) {
-        filter(context, elements);
     }
 
     /** Passes on the elements that match the filter of a request. */
@@ -167,6 +151,11 @@ public final class TableQueries {
             ConsulResponse.error(
                     context, 503, "too many responses are being sent (limit " + lists.max() + "): try again");
         }
+    }
+
+    /** Refuses an invalid filter, before a query waits. */
+    public static void checkFilter(RoutingContext context, Elements<?> elements) {
+        filter(context, elements);
     }
 
     /** Waits for a change if the request has an index, sets the response headers, and passes on the list. */
@@ -213,10 +202,10 @@ public final class TableQueries {
             if (!CommonParameters.accepts(context, lookup.isOutdated() ? Math.max(1, lookup.ageMs()) : 0)) {
                 throw noLeader();
             }
-            Lookup.Result listed = list instanceof Lookup.Found found
-                    ? DiscoveryErrors.requireListed(found, CommonParameters.site(context))
-                    : list;
-            ListResponses.markIncomplete(context, listed.incomplete());
+            if (list instanceof Lookup.Found found) {
+                DiscoveryErrors.requireListed(found, CommonParameters.site(context));
+            }
+            ListResponses.markIncomplete(context, list.incomplete());
             setHeaders(context, indexes.after(known, topic, list));
             respond.accept(list);
         });
