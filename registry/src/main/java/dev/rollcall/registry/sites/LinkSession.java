@@ -4,6 +4,7 @@ import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.MovedPrefix;
+import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.LinkState.Phase;
@@ -64,6 +65,7 @@ final class LinkSession {
     private String reported = "";
     private long reportedMs;
     private Future<?> call = Future.succeededFuture();
+    private boolean importsItself;
     private boolean closed;
 
     /** Each write has both conditions: this agent is elected, and the link is neither changed nor removed. */
@@ -100,7 +102,14 @@ final class LinkSession {
         table.ofSite(site, (value, instance) -> SiteCopy.atWanAddress(instance), writer::changed);
         table.ready().onSuccess(listed -> loop.run(this::tick));
         source = table;
-        table.start();
+        // The table of a few services lacks the directory. If their credentials cannot read it either, that is no
+        // problem.
+        new TimedStore(loop, opened.store()).find(SiteDirectory.LINKS + site).onComplete(read -> {
+            importsItself = read.succeeded() && read.result().isPresent();
+            if (!closed) {
+                table.start();
+            }
+        });
     }
 
     /** Returns why the source is not current; empty if it is, or if its first list is on the way. */
@@ -117,7 +126,7 @@ final class LinkSession {
                     ? ""
                     : UNREADABLE + String.valueOf(failure.getMessage()).replace("rollcall: ", "");
         }
-        if (table.directory().links().containsKey(site)) {
+        if (importsItself || table.directory().links().containsKey(site)) {
             return "the cluster at " + link + " imports " + site + " itself, so it is another site: correct --join";
         }
         return link.services().stream()

@@ -4,7 +4,6 @@ import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.election.RecorderElection;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
-import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.SiteDirectory;
@@ -12,6 +11,7 @@ import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Delete;
+import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
@@ -113,33 +113,40 @@ final class SiteImporter {
     }
 
     private void standBy(SiteLink defined) {
-        LinkState state = shared.table.directory().links().get(site);
+
         if (election == null) {
             election = new RecorderElection(
                     loop, shared.store.untimed(), SiteDirectory.IMPORTERS + site, shared.options.agent(), DELAY);
             election.preferMembers(() -> shared.store.untimed().spreadMs() == 0, () -> Future.succeededFuture(false));
             election.addDuty(this::setElected, () -> setElected(null));
             election.start();
-        } else if (state != null && state.problem().startsWith(LinkSession.UNREADABLE)) {
+        } else if (isUnreadable()) {
             testLink(defined);
         } else {
             passedTrials = 0;
         }
     }
 
+    private boolean isUnreadable() {
+        LinkState state = shared.table.directory().links().get(site);
+        return state != null && state.problem().startsWith(LinkSession.UNREADABLE);
+    }
+
     /** Ends the term of an importer that cannot read the site, if this agent can twice in a row. */
     private void testLink(SiteLink defined) {
-        loop.timed(shared.options.connector().apply(defined))
-                .compose(other -> new TimedStore(loop, other.store())
-                        .get(LinkSession.readableKey(defined))
-                        .andThen(read -> other.close().run()))
-                .onComplete(read -> {
-                    passedTrials = read.succeeded() ? passedTrials + 1 : 0;
-                    if (passedTrials > 1 && elected == null) {
-                        passedTrials = 0;
-                        shared.store.txn(List.of(), List.of(new Delete(SiteDirectory.IMPORTERS + site)));
-                    }
-                });
+        Future<?> trial = shared.options
+                .connector()
+                .apply(defined)
+                .compose(other -> other.store()
+                        .txn(List.of(), List.of(new Get(LinkSession.readableKey(defined))), List.of())
+                        .andThen(read -> other.close().run()));
+        loop.timed(trial).onComplete(read -> {
+            passedTrials = read.succeeded() ? passedTrials + 1 : 0;
+            if (passedTrials > 1 && elected == null && isUnreadable()) {
+                passedTrials = 0;
+                shared.store.txn(List.of(), List.of(new Delete(SiteDirectory.IMPORTERS + site)));
+            }
+        });
     }
 
     long heapBytes() {

@@ -317,6 +317,14 @@ class SitesSimulatorTest {
     }
 
     @Test
+    void linkToTheOwnClusterCopiesNothing() {
+        west.link("west", "web");
+        events.run(5_000);
+        assertTrue(west.state("west").problem().contains("correct --join"));
+        assertEquals(List.of(), west.copies("west"));
+    }
+
+    @Test
     void largeSiteStopsAtItsLimitAndItsLargestServiceGivesWay() {
         IntStream.range(0, 2_000).forEach(number -> west.set("flood", "w" + number, PASSING));
         west.store.keys.put(InstanceRecord.instanceKey("web", "junk"), "{");

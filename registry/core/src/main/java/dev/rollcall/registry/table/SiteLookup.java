@@ -139,7 +139,7 @@ final class SiteLookup implements Lookup {
     }
 
     private long lagMs() {
-        return parts().stream().mapToLong(sites::lagMs).max().orElse(0);
+        return parts().stream().mapToLong(sites::ageMs).max().orElse(0);
     }
 
     @Override

@@ -150,6 +150,12 @@ public final class Sites {
         });
     }
 
+    /** Like {@link #lagMs}, for the copies that this agent holds. */
+    long ageMs(String site) {
+        EndpointTable table = tables.get(site);
+        return Math.max(lagMs(site), table != null && table.storeError() != null ? table.ageMs() : 0);
+    }
+
     Lookup lookup(String site) {
         return site.equals(SiteDirectory.ALL) ? all : new SiteLookup(this, site);
     }
