@@ -59,7 +59,7 @@ public final class DiscoveryErrors {
     public static void requireListed(Lookup.Found found, String site) {
         if (found.isLeftOut() && !site.isEmpty()) {
             throw new RejectedException(
-                    503, "the copies of the site " + site + " are not complete: see 'rollcall site list'");
+                    503, "the instances of the site " + site + " are not complete here: see 'rollcall doctor'");
         }
         if (found.isLeftOut()) {
             String reason = "this agent has no memory for the instances of "
