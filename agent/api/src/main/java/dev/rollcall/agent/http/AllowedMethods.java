@@ -15,13 +15,12 @@ public final class AllowedMethods {
      */
     public static Handler<RoutingContext> only(String methods, Handler<RoutingContext> handler) {
         List<String> allowed = List.of(methods.split(",", -1));
-        Handler<RoutingContext> others = refuse(
-                String.join(", ", allowed),
-                (context, status, text) -> context.response()
-                        .setStatusCode(status)
-                        .putHeader("Content-Type", "text/plain; charset=utf-8")
-                        .putHeader("X-Content-Type-Options", "nosniff")
-                        .end(Bodies.of(context, "Method Not Allowed\n")));
+        RequestFailures.ErrorResponse plain = (context, status, text) -> context.response()
+                .setStatusCode(status)
+                .putHeader("Content-Type", "text/plain; charset=utf-8")
+                .putHeader("X-Content-Type-Options", "nosniff")
+                .end(Bodies.of(context, "Method Not Allowed\n"));
+        Handler<RoutingContext> others = refuse(String.join(", ", allowed), plain);
         return context -> (allowed.contains(context.request().method().name()) ? handler : others).handle(context);
     }
 

@@ -40,11 +40,9 @@ public final class LookupShortcut implements Handler<HttpServerRequest> {
 
     private boolean isLookup(@Nullable String path) {
         int name = prefix.length();
-        return path != null
-                && path.length() > name
-                && path.startsWith(prefix)
-                && path.charAt(name) != '.'
-                && path.indexOf('/', name) < 0
-                && path.indexOf('%', name) < 0;
+        if (path == null || path.length() <= name || !path.startsWith(prefix)) {
+            return false;
+        }
+        return path.charAt(name) != '.' && path.indexOf('/', name) < 0 && path.indexOf('%', name) < 0;
     }
 }

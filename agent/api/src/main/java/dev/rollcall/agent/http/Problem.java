@@ -23,11 +23,8 @@ public record Problem(int status, String detail) {
 
     /** Returns the JSON document. */
     public JsonObject toJson() {
-        return new JsonObject()
-                .put("type", "about:blank")
-                .put("title", HttpResponseStatus.valueOf(status).reasonPhrase())
-                .put("status", status)
-                .put("detail", detail);
+        String title = HttpResponseStatus.valueOf(status).reasonPhrase();
+        return JsonObject.of("type", "about:blank", "title", title, "status", status, "detail", detail);
     }
 
     /** Sends the response; a 503 includes {@code Retry-After}. */

@@ -81,7 +81,7 @@ public record KeyOperations(EtcdClient client, BooleanSupplier authentication) {
     }
 
     /** The session ended after the state was read: its record and its locks are gone, so that the next attempt sees it. */
-    private static Future<Boolean> lostLease(Throwable cause) {
+    static Future<Boolean> lostLease(Throwable cause) {
         return EtcdError.LEASE_NOT_FOUND.matches(cause) ? Future.succeededFuture(false) : Future.failedFuture(cause);
     }
 
@@ -92,11 +92,10 @@ public record KeyOperations(EtcdClient client, BooleanSupplier authentication) {
 
     /** The marker is deleted only with a lock. Without one, it stands for a lock-delay that is running. */
     private static TxnRequest.Builder deletion(ByteString key) {
-        TxnRequest.Builder txn = TxnRequest.newBuilder()
-                .addSuccess(RequestOp.newBuilder()
-                        .setRequestTxn(TxnRequest.newBuilder()
-                                .addCompare(KeyWrite.unchanged(StoreKeys.lock(key), null))
-                                .addFailure(TxnParts.delete(StoreKeys.lockDelay(key)))));
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        TxnRequest.Builder ofLock = txn.addSuccessBuilder().getRequestTxnBuilder();
+        ofLock.addCompare(KeyWrite.unchanged(StoreKeys.lock(key), null));
+        ofLock.addFailure(TxnParts.delete(StoreKeys.lockDelay(key)));
         PARTS.forEach(prefix -> txn.addSuccess(TxnParts.delete(prefix.concat(key))));
         return txn;
     }

@@ -138,9 +138,7 @@ public final class RangeWatches {
             end();
             watches.remove(watched, this);
             Shared shared = clients.get(watched.backend());
-            if (shared != null
-                    && shared.watches().remove(this)
-                    && shared.watches().isEmpty()) {
+            if (shared != null && shared.watches.remove(this) && shared.watches.isEmpty()) {
                 clients.remove(watched.backend());
             }
         }

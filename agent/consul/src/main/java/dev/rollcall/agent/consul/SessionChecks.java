@@ -32,7 +32,7 @@ final class SessionChecks {
 
     /** Searches these checks of the node, then these services. A warning is no failure, and neither is maintenance mode. */
     static State of(Session session, List<ServiceView> services, List<NodeState.Check> nodeChecks) {
-        Set<String> missing = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+        TreeSet<String> missing = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         missing.addAll(session.serviceChecks());
         boolean ofNode = nodeChecks.stream().anyMatch(check -> missing.contains(check.id()));
         for (NodeState.Check check : nodeChecks) {
@@ -50,9 +50,7 @@ final class SessionChecks {
                 }
             }
         }
-        String failure = missing.isEmpty()
-                ? null
-                : "Missing check '" + missing.iterator().next() + "' registration";
+        String failure = missing.isEmpty() ? null : "Missing check '" + missing.first() + "' registration";
         return new State(found, ofNode, failure, missing.isEmpty(), !missing.isEmpty());
     }
 

@@ -3,7 +3,6 @@ package dev.rollcall.agent.consul;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.TxnParts;
-import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
@@ -46,11 +45,7 @@ record SessionEnd(EtcdClient client, Session session) {
     }
 
     private Future<Void> revoke(long lease) {
-        return client.revoke(lease)
-                .<Void>mapEmpty()
-                .recover(cause -> EtcdError.LEASE_NOT_FOUND.matches(cause)
-                        ? Future.succeededFuture()
-                        : Future.failedFuture(cause));
+        return client.revoke(lease).map(true).recover(KeyOperations::lostLease).mapEmpty();
     }
 
     /**

@@ -110,14 +110,11 @@ record SessionRequest(
     }
 
     private static Duration lockDelay(@Nullable Object value) {
-        if (value == null) {
-            return DEFAULT_LOCK_DELAY;
-        }
-        Duration delay;
+        Duration delay = DEFAULT_LOCK_DELAY;
         if (value instanceof Number number) {
             long nanos = number.longValue();
             delay = nanos < MIN_NANOS ? Duration.ofSeconds(nanos) : Duration.ofNanos(nanos);
-        } else {
+        } else if (value != null) {
             delay = duration("LockDelay", String.valueOf(value));
         }
         if (delay.isNegative()) {

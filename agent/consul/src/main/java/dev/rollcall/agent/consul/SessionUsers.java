@@ -52,11 +52,9 @@ final class SessionUsers {
 
     /** Runs an operation as the first user that the store does not refuse. */
     static <T> Future<T> asAny(List<EtcdClient> users, Function<EtcdClient, Future<T>> operation) {
-        return operation
-                .apply(users.get(0))
-                .recover(cause -> users.size() > 1 && isDenied(cause)
-                        ? asAny(users.subList(1, users.size()), operation)
-                        : Future.failedFuture(cause));
+        List<EtcdClient> rest = users.subList(1, users.size());
+        Future<T> first = operation.apply(users.get(0));
+        return first.recover(cause -> !rest.isEmpty() && isDenied(cause) ? asAny(rest, operation) : first);
     }
 
     static boolean isDenied(Throwable cause) {

@@ -228,19 +228,18 @@ public final class Gate {
     /** Returns the test of the services that DNS may show; null if it shows all. */
     public @Nullable Function<String, Future<Boolean>> readableByDns(Vertx vertx) {
         Context loop = vertx.getOrCreateContext();
-        return !policy.readPermission()
-                ? null
-                : service -> {
-                    Future<Boolean> known = identities.ofReaderAtOnce(service);
-                    if (known != null) {
-                        return known;
-                    }
-                    // The threads of DNS have no timers.
-                    return Future.future(asked -> loop.runOnContext(task -> identities
-                            .ofReader()
-                            .compose(rights -> rights.allows(Rights.Action.READ, service))
-                            .onComplete(asked)));
-                };
+        Function<String, Future<Boolean>> readable = service -> {
+            Future<Boolean> known = identities.ofReaderAtOnce(service);
+            if (known != null) {
+                return known;
+            }
+            // The threads of DNS have no timers.
+            return Future.future(asked -> loop.runOnContext(task -> identities
+                    .ofReader()
+                    .compose(rights -> rights.allows(Rights.Action.READ, service))
+                    .onComplete(asked)));
+        };
+        return policy.readPermission() ? readable : null;
     }
 
     /**
@@ -263,11 +262,11 @@ public final class Gate {
             String advice = "authentication is enabled: send the token or the certificate of a user with the role root";
             throw refuse(request, 401, "", advice);
         }
+        String reason = "only users with the role root may read this";
         return rights.isRoot()
                 .compose(root -> root
                         ? Future.succeededFuture()
-                        : Future.failedFuture(
-                                refuse(request, 403, rights.user(), "only users with the role root may read this")));
+                        : Future.failedFuture(refuse(request, 403, rights.user(), reason)));
     }
 
     /** Returns the recorder of the refusals that the store decides. */

@@ -210,10 +210,8 @@ final class Identities {
     void review(long idleNanos) {
         long now = System.nanoTime();
         List<Caller> idle = known.entrySet().stream()
-                .filter(entry -> now - entry.getValue().askedNanos() >= idleNanos)
-                .map(Map.Entry::getKey)
-                .filter(Caller.class::isInstance)
-                .map(Caller.class::cast)
+                .filter(entry -> entry.getKey() instanceof Caller && now - entry.getValue().askedNanos >= idleNanos)
+                .map(entry -> (Caller) entry.getKey())
                 .toList();
         if (idle.isEmpty()) {
             return;
@@ -301,10 +299,9 @@ final class Identities {
         if (name.equals("root")) {
             return Future.succeededFuture(GrantedRights.root(name));
         }
+        String reason = "this store does not tell an agent the permissions of a certificate: send a token";
         return name.equals(users.name())
                 ? ofAgent(true)
-                : Future.failedFuture(new EtcdException(
-                        GrpcStatus.PERMISSION_DENIED,
-                        "this store does not tell an agent the permissions of a certificate: send a token"));
+                : Future.failedFuture(new EtcdException(GrpcStatus.PERMISSION_DENIED, reason));
     }
 }

@@ -11,6 +11,7 @@ import dev.rollcall.registry.local.RegistrationRefusedException;
 import dev.rollcall.registry.local.StoreWriter;
 import dev.rollcall.registry.model.InstanceRecord;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -65,13 +66,11 @@ public final class Permit {
 
     /** Like {@link #require}, for services that the request has not named, and whose names the caller may not know. */
     public Future<Void> requireAffected(List<String> services) {
-        return select(services, Function.identity())
-                .map(Set::copyOf)
-                .compose(own -> services.stream()
-                        .filter(service -> !own.contains(service))
-                        .findFirst()
-                        .map(this::<Void>deny)
-                        .orElseGet(Future::succeededFuture));
+        return select(services, Function.identity()).compose(own -> {
+            List<String> others = new ArrayList<>(services);
+            others.removeAll(Set.copyOf(own));
+            return others.isEmpty() ? Future.succeededFuture() : deny(others.get(0));
+        });
     }
 
     private RejectedException forbidden(String reason) {

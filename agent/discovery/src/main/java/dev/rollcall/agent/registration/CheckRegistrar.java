@@ -55,9 +55,8 @@ public final class CheckRegistrar {
     /** Sets the status of a TTL check of one instance. */
     public Future<Instance> report(
             Permit permit, String service, String instance, String id, Status status, String output) {
-        return table.change(
-                finder.local(permit, service, instance),
-                one -> services.report(one.service(), one.id(), id, status, output));
+        Future<Instance> target = finder.local(permit, service, instance);
+        return table.change(target, one -> services.report(one.service(), one.id(), id, status, output));
     }
 
     /** A check of the node can take each service of this agent out of traffic, like its maintenance mode. */
@@ -89,16 +88,15 @@ public final class CheckRegistrar {
     }
 
     private Future<Void> withCheck(Permit permit, String id, Function<Instance, Future<Void>> change) {
-        return byCheck.apply(id)
-                .compose(all -> permit.requireAny(all, LocalViews::name))
-                .compose(all -> {
-                    List<Future<Instance>> changes = LocalViews.ownersOfId(all).stream()
-                            .map(service -> table.change(Future.succeededFuture(service.instance()), change))
-                            .toList();
-                    if (changes.isEmpty()) {
-                        throw InstanceFinder.unknownId("check", id);
-                    }
-                    return Future.join(changes).mapEmpty();
-                });
+        Future<List<LocalService>> owned = byCheck.apply(id).compose(all -> permit.requireAny(all, LocalViews::name));
+        return owned.compose(all -> {
+            List<Future<Instance>> changes = LocalViews.ownersOfId(all).stream()
+                    .map(service -> table.change(Future.succeededFuture(service.instance()), change))
+                    .toList();
+            if (changes.isEmpty()) {
+                throw InstanceFinder.unknownId("check", id);
+            }
+            return Future.join(changes).mapEmpty();
+        });
     }
 }

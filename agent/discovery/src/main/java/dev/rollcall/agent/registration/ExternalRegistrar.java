@@ -213,11 +213,10 @@ public final class ExternalRegistrar {
         /** A request that keeps its node may name an agent, which needs no record. */
         private Future<Boolean> needsRecord(ExternalNodes.Stored before) {
             boolean changes = !request.keepNode() || !request.nodeChecks().isEmpty();
-            return changes
-                            || before.node().isPresent()
-                            || request.node().address().isEmpty()
-                    ? Future.succeededFuture(changes)
-                    : listed.read().map(all -> !all.byName().containsKey(name));
+            if (changes || before.node().isPresent() || request.node().address().isEmpty()) {
+                return Future.succeededFuture(changes);
+            }
+            return listed.read().map(all -> !all.byName().containsKey(name));
         }
 
         /** A node that gets the id of another one replaces it. As in Consul, the services of the former name are removed. */

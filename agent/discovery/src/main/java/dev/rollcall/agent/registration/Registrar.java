@@ -93,9 +93,8 @@ public final class Registrar {
 
     /** Gives a definition without a zone that of its agent. One without an address follows the address of the host. */
     public static ServiceDefinition withDefaults(ServiceDefinition given, String zone) {
-        return given.zone().isEmpty() && !zone.isEmpty()
-                ? given.toBuilder().zone(zone).build()
-                : given;
+        boolean inherits = given.zone().isEmpty() && !zone.isEmpty();
+        return inherits ? given.toBuilder().zone(zone).build() : given;
     }
 
     /**

@@ -135,13 +135,9 @@ public final class Member {
         this.address = new MemberAddress(config, state.members(), self, files.addresses());
         this.table = new LocalMemberTable(files, address, this::readIndex);
         this.removal = new MemberRemoval(vertx, self, files.log(), events);
+        long rate = config.snapshots().bytesPerSecond();
         this.snapshots = new SqliteSnapshots(
-                files.directory(),
-                files.log(),
-                files::file,
-                state::applied,
-                MemberFiles.stateLimits(),
-                config.snapshots().bytesPerSecond());
+                files.directory(), files.log(), files::file, state::applied, MemberFiles.stateLimits(), rate);
         this.installer = new SnapshotInstaller(files, snapshots, flushed(), fatal);
         this.applyLoop = new ApplyLoop(
                 state, files.file(), installer, consensus, leases, responseMemory, this::membersChanged, events, fatal);
@@ -204,16 +200,12 @@ public final class Member {
         RaftConfig raft = RaftConfig.defaults(self)
                 .withTicks(Math.max(1, config.timing().heartbeatMs() / 10), election, election + election / 2)
                 .withMemory(space().pendingBytes(heap.uncommittedBytes()), HEAP.logCacheBytes(), APPLY_BYTES);
+        var membership = files.state().members().membership();
+        var committed = progress.committed(files.recovered());
+        var applied = files.state().applied();
+        var random = new SplittableRandom(UUID.randomUUID().getLeastSignificantBits());
         return new RaftDriver(
-                raft,
-                files.state().members().membership(),
-                progress.committed(files.recovered()),
-                files.state().applied(),
-                files.log(),
-                consensus,
-                consensus,
-                snapshots,
-                new SplittableRandom(UUID.randomUUID().getLeastSignificantBits()));
+                raft, membership, committed, applied, files.log(), consensus, consensus, snapshots, random);
     }
 
     private void expire(byte[] body, long term) {

@@ -40,10 +40,8 @@ record PeerInbox(
             return false;
         }
         if (message.from() != from) {
-            log.warn(
-                    "peer {}: dropped a consensus message with sender id {}",
-                    Long.toHexString(from),
-                    Long.toHexString(message.from()));
+            String sender = Long.toHexString(message.from());
+            log.warn("peer {}: dropped a consensus message with sender id {}", Long.toHexString(from), sender);
             return false;
         }
         return consensus.receive(message);

@@ -49,12 +49,8 @@ public record HandshakeMessage(HandshakeIdentity sender, int stream, List<HttpUr
         if (in.length() < FIXED_BYTES || in.getInt(0) != MAGIC) {
             throw new IllegalArgumentException("not a peer connection: invalid handshake");
         }
-        HandshakeIdentity sender = new HandshakeIdentity(
-                in.getByte(4),
-                in.getLong(5),
-                in.getLong(13),
-                in.getLong(21),
-                new DirectoryId(in.getLong(29), in.getLong(37)));
+        DirectoryId directory = new DirectoryId(in.getLong(29), in.getLong(37));
+        var sender = new HandshakeIdentity(in.getByte(4), in.getLong(5), in.getLong(13), in.getLong(21), directory);
         // Only this format has the URLs. The handshake refuses other formats later, with a reason.
         if (sender.format() != FORMAT) {
             return new HandshakeMessage(sender, in.getByte(45), List.of(), FIRST_COMMANDS);

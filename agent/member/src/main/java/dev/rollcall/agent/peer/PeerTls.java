@@ -59,14 +59,11 @@ public record PeerTls(
         if (!url.tls()) {
             return client.connect(address);
         }
-        return credentials == null
-                ? Future.failedFuture(url + MISSING)
-                : client.connect(new ConnectOptions()
-                        .setRemoteAddress(address)
-                        .setHost(url.host())
-                        .setPort(url.port())
-                        .setSsl(true)
-                        .setSslOptions(credentials.clientOptions()));
+        if (credentials == null) {
+            return Future.failedFuture(url + MISSING);
+        }
+        ConnectOptions target = new ConnectOptions().setHost(url.host()).setPort(url.port());
+        return client.connect(target.setRemoteAddress(address).setSsl(true).setSslOptions(credentials.clientOptions()));
     }
 
     /** Starts TLS on a connected blocking socket. */

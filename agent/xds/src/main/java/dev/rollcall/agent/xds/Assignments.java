@@ -98,10 +98,9 @@ final class Assignments {
      * @param zone of the client; empty for no preference
      */
     static ByteString encode(List<Endpoint> endpoints, String zone) {
-        long[] shares = TrafficShares.of(
-                zone,
-                endpoints.stream().map(Endpoint::zone).toList(),
-                endpoints.stream().mapToLong(Endpoint::weight).toArray());
+        List<String> zones = endpoints.stream().map(Endpoint::zone).toList();
+        long[] given = endpoints.stream().mapToLong(Endpoint::weight).toArray();
+        long[] shares = TrafficShares.of(zone, zones, given);
         long[] weights = new long[shares.length];
         double[] totals = new double[2];
         for (int i = 0; i < shares.length; i++) {

@@ -46,8 +46,7 @@ final class Resources {
     static Any cluster(String name, Protocol protocol) {
         Cluster.Builder cluster = CLUSTER.toBuilder().setName(name);
         if (protocol != Protocol.HTTP) {
-            HttpProtocolOptions.Versions.Builder versions =
-                    HttpProtocolOptions.Versions.newBuilder().setHttp2ProtocolOptions(EMPTY);
+            var versions = HttpProtocolOptions.Versions.newBuilder().setHttp2ProtocolOptions(EMPTY);
             HttpProtocolOptions.Builder options = protocol == Protocol.HTTP2
                     ? HttpProtocolOptions.newBuilder().setExplicitHttpConfig(versions)
                     : HttpProtocolOptions.newBuilder()

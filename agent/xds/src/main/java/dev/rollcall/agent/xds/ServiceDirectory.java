@@ -104,15 +104,13 @@ final class ServiceDirectory {
                         ? List.of(view)
                         : view.failover().values())
                 .forEach(list -> count(list, votes, names, subsets));
-        catalog.forEach(page -> page.forEach(count)).onComplete(read -> {
-            if (read.succeeded() && !listeners.isEmpty()) {
+        catalog.forEach(page -> page.forEach(count)).onComplete((read, failure) -> {
+            if (failure == null && !listeners.isEmpty()) {
                 replace(votes, names, subsets);
-            } else if (read.failed() && !failing) {
-                LOG.warn(
-                        "xds: cannot list the services, clients keep their clusters: {}",
-                        read.cause().getMessage());
+            } else if (failure != null && !failing) {
+                LOG.warn("xds: cannot list the services, clients keep their clusters: {}", failure.getMessage());
             }
-            failing = read.failed();
+            failing = failure != null;
             outdated |= failing;
             vertx.setTimer(failing ? RETRY_MS : Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (nowMs() - startMs)), id -> {
                 busy = false;

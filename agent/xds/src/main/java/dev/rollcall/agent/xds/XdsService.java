@@ -123,11 +123,10 @@ public final class XdsService implements CallHandler {
         long total = bytes.addAndGet(more);
         if (more > 0 && (total > limits.maxBytes() || !HeapPool.ofThisProcess().admitsSubscriptions(total))) {
             bytes.addAndGet(-more);
-            throw new RefusedException(
-                    GrpcStatus.RESOURCE_EXHAUSTED,
-                    "the xDS clients of this agent follow more services than fit into "
-                            + (total > limits.maxBytes() ? limits.maxBytes() : total - more)
-                            + " bytes: name those that they need, or give the agent more memory");
+            long fitting = total > limits.maxBytes() ? limits.maxBytes() : total - more;
+            String reason = "the xDS clients of this agent follow more services than fit into " + fitting
+                    + " bytes: name those that they need, or give the agent more memory";
+            throw new RefusedException(GrpcStatus.RESOURCE_EXHAUSTED, reason);
         }
     }
 

@@ -142,21 +142,17 @@ final class XdsStream implements CallListener {
         ResourceType type =
                 request.getTypeUrl().isEmpty() ? ResourceType.ASSIGNMENT : ResourceType.of(request.getTypeUrl());
         if (LOG.isDebugEnabled()) {
+            String kind = request.hasErrorDetail() ? "NACK" : "request";
+            String what = kind + " for " + (type == null ? text(request.getTypeUrl()) : type);
+            int names = request.getResourceNamesCount();
+            String nonce = text(request.getResponseNonce());
             LOG.debug(
-                    "xds: stream {} of client {}: {} for {} with {} names, nonce '{}'",
-                    streamId,
-                    client,
-                    request.hasErrorDetail() ? "NACK" : "request",
-                    type == null ? text(request.getTypeUrl()) : type,
-                    request.getResourceNamesCount(),
-                    text(request.getResponseNonce()));
+                    "xds: stream {} of client {}: {} with {} names, nonce '{}'", streamId, client, what, names, nonce);
         }
         if (type == null) {
             if (unservedRequests++ == 0) {
-                LOG.warn(
-                        "xds: client {} gets no {}: only Listener, Cluster and ClusterLoadAssignment of v3 are served",
-                        client,
-                        text(request.getTypeUrl()));
+                String reason = "only Listener, Cluster and ClusterLoadAssignment of v3 are served";
+                LOG.warn("xds: client {} gets no {}: {}", client, text(request.getTypeUrl()), reason);
             }
             return;
         }
@@ -249,13 +245,12 @@ final class XdsStream implements CallListener {
     }
 
     private void directoryChanged() {
-        if (state == State.CLOSED) {
-            return;
+        if (state != State.CLOSED) {
+            orRefuse(() -> {
+                reserve();
+                checkPermissions();
+            });
         }
-        orRefuse(() -> {
-            reserve();
-            checkPermissions();
-        });
     }
 
     private void orRefuse(Runnable task) {

@@ -109,10 +109,8 @@ final class LeaderObserver implements StreamCall {
         }
         last = leader;
         boolean waiting = unsent != null;
-        unsent = LeaderResponse.newBuilder()
-                .setHeader(header.toBuilder().setRevision(revision))
-                .setKv(leader)
-                .build();
+        ResponseHeader.Builder at = header.toBuilder().setRevision(revision);
+        unsent = LeaderResponse.newBuilder().setHeader(at).setKv(leader).build();
         if (sink.writable()) {
             sendLatest();
         } else if (!waiting) {

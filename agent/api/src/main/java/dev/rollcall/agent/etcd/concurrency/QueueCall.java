@@ -101,17 +101,15 @@ final class QueueCall implements StreamCall {
 
     private void entered(TxnResponse response) {
         entry = response.getHeader();
-        KeyValue existing = response.getSucceeded()
-                ? null
-                : response.getResponses(0).getResponseRange().getKvs(0);
+        RangeResponse own = response.getResponses(0).getResponseRange();
+        KeyValue existing = response.getSucceeded() ? null : own.getKvs(0);
         created = existing == null ? entry.getRevision() : existing.getCreateRevision();
+        boolean otherValue = existing != null && !existing.getValue().equals(value);
         if (ended) {
             if (existing == null) {
                 leave();
             }
-        } else if (method == EtcdMethod.CAMPAIGN
-                && existing != null
-                && !existing.getValue().equals(value)) {
+        } else if (method == EtcdMethod.CAMPAIGN && otherValue) {
             store.proclaim(key, created, value, lease).onComplete(proclaimed -> takeTurn(response), this::fail);
         } else {
             takeTurn(response);

@@ -82,9 +82,7 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
     }
 
     private void readMessage(Descriptor type, ByteArrayOutputStream out, int depth) throws IOException {
-        if (parser.currentToken() != JsonToken.START_OBJECT) {
-            throw unexpectedToken();
-        }
+        expect(JsonToken.START_OBJECT);
         if (depth > MAX_DEPTH) {
             throw new EtcdException(GrpcStatus.INVALID_ARGUMENT, "proto: exceeded max recursion depth");
         }
@@ -132,9 +130,7 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
     }
 
     private void readList(FieldDescriptor field, ByteArrayOutputStream out, int depth) throws IOException {
-        if (parser.currentToken() != JsonToken.START_ARRAY) {
-            throw unexpectedToken();
-        }
+        expect(JsonToken.START_ARRAY);
         while (parser.nextToken() != JsonToken.END_ARRAY) {
             readValue(field, out, depth);
         }
@@ -252,8 +248,10 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
         return error("", start, "invalid value for " + type + " field " + field.getJsonName() + ": " + raw(start));
     }
 
-    private EtcdException unexpectedToken() {
-        return error("syntax error ", tokenStart(), "unexpected token " + raw(tokenStart()));
+    private void expect(JsonToken token) {
+        if (parser.currentToken() != token) {
+            throw error("syntax error ", tokenStart(), "unexpected token " + raw(tokenStart()));
+        }
     }
 
     /** @param position in the text, reported as line and column of the value */

@@ -94,9 +94,7 @@ final class HclFile {
             return string();
         }
         MatchResult heredoc = match(HEREDOC);
-        return heredoc == null
-                ? literal()
-                : heredoc(heredoc.group(2), !heredoc.group(1).isEmpty());
+        return heredoc == null ? literal() : heredoc(heredoc.group(2), "-".equals(heredoc.group(1)));
     }
 
     private Field.Items items(String name, int depth) throws ConfigException {

@@ -74,13 +74,11 @@ final class Changes {
 
     /** Returns the state of a key after the changes. */
     KeyState state(ByteString key, KeyState stored, boolean sameValue) {
-        return new KeyState(
-                stored.revision(),
-                sameValue,
-                part(StoreKeys.value(key), stored.value()),
-                part(StoreKeys.info(key), stored.info()),
-                part(StoreKeys.lock(key), stored.lock()),
-                part(StoreKeys.lockDelay(key), stored.lockDelay()));
+        KeyValue value = part(StoreKeys.value(key), stored.value());
+        KeyValue info = part(StoreKeys.info(key), stored.info());
+        KeyValue lock = part(StoreKeys.lock(key), stored.lock());
+        KeyValue lockDelay = part(StoreKeys.lockDelay(key), stored.lockDelay());
+        return new KeyState(stored.revision(), sameValue, value, info, lock, lockDelay);
     }
 
     @Nullable

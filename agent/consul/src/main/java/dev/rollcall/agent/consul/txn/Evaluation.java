@@ -126,9 +126,8 @@ final class Evaluation {
 
     private KeyState state(Operation op) {
         KeyValue own = changes.part(StoreKeys.value(op.key()), null);
-        boolean sameValue = own == null
-                ? snapshot.hasValue(op.key(), op.value())
-                : own.getValue().equals(op.value());
+        ByteString value = op.value();
+        boolean sameValue = own == null ? snapshot.hasValue(op.key(), value) : value.equals(own.getValue());
         return changes.state(op.key(), snapshot.key(op.key()), sameValue);
     }
 

@@ -91,14 +91,10 @@ public final class Results {
         if (nextKey == null) {
             changes.within(range).forEach((storeKey, put) -> written.add(StoreKeys.strip(StoreKeys.VALUES, storeKey)));
         }
-        RangeRequest request = range.request()
-                .setKey(nextKey == null ? range.start() : nextKey)
-                .setLimit(PAGE_KEYS)
-                .setRevision(revisions.before())
-                .setSerializable(stale)
-                .build();
+        RangeRequest.Builder request = range.request().setKey(nextKey == null ? range.start() : nextKey);
+        request.setLimit(PAGE_KEYS).setRevision(revisions.before()).setSerializable(stale);
         return new RangeScan(keys.client(), false)
-                .page(request)
+                .page(request.build())
                 .compose(page -> EntryList.withDetails(keys.client(), page.getKvsList(), revisions.before(), stale)
                         .map(stored -> {
                             for (int at = 0; at < stored.size(); at++) {

@@ -133,9 +133,8 @@ public final class AuthService {
 
     private Future<byte[]> addUser(AuthUserAddRequest request, CallContext context) {
         AuthUserAddRequest.Builder user = request.toBuilder().clearPassword().clearHashedPassword();
-        Future<String> hash = request.getOptions().getNoPassword()
-                ? Future.succeededFuture("")
-                : hash(request.getPassword(), context);
+        boolean noPassword = request.getOptions().getNoPassword();
+        Future<String> hash = noPassword ? Future.succeededFuture("") : hash(request.getPassword(), context);
         return hash.compose(text ->
                 write(CommandKind.USER_ADD, user.setHashedPassword(text).build().toByteArray(), context));
     }

@@ -95,10 +95,8 @@ final class JwtTokens implements Tokens {
             parsed = new Keys(files, secret, verifier.verifyWith(secret).build());
         } else {
             PrivateKey own = options.privateKey() == null ? null : Pem.privateKey(files.get(0));
-            parsed = new Keys(
-                    files,
-                    own,
-                    verifier.verifyWith(publicKey(files.get(1), own)).build());
+            var parser = verifier.verifyWith(publicKey(files.get(1), own)).build();
+            parsed = new Keys(files, own, parser);
         }
         if (parsed.signing() != null && verify(sign("root", parsed.signing()), parsed) == null) {
             throw new IOException("pub-key does not belong to priv-key");

@@ -41,11 +41,9 @@ public final class ClusterService {
      * again.
      */
     public Future<byte[]> add(MemberAddRequest request, CallContext context) {
-        Member member = Member.newBuilder()
-                .setID(newId())
-                .addAllPeerURLs(peerUrls(request.getPeerURLsList()))
-                .setIsLearner(request.getIsLearner())
-                .build();
+        Member.Builder added = Member.newBuilder().setID(newId()).setIsLearner(request.getIsLearner());
+        Member member =
+                added.addAllPeerURLs(peerUrls(request.getPeerURLsList())).build();
         return shared.writes().change(CommandKind.MEMBER_ADD, member.toByteArray(), context);
     }
 

@@ -145,9 +145,8 @@ public final class RangeStream extends ServedStream {
             finish(part, count);
             return;
         }
-        next = next.toBuilder()
-                .setKey(part.getKvs(found - 1).getKey().concat(NEXT_KEY_SUFFIX))
-                .build();
+        ByteString after = part.getKvs(found - 1).getKey().concat(NEXT_KEY_SUFFIX);
+        next = next.toBuilder().setKey(after).build();
         if (remaining == 0) {
             RangeRequest rest = next.toBuilder().clearLimit().setCountOnly(true).build();
             then(readWhole(rest), left -> finish(part, count + left.body().getCount()));

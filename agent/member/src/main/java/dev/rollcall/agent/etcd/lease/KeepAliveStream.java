@@ -91,10 +91,8 @@ public final class KeepAliveStream extends ServedStream {
             }
             pending.remove();
             openStreams.release(RENEWAL_BYTES);
-            LeaseKeepAliveResponse body = LeaseKeepAliveResponse.newBuilder()
-                    .setID(renewal.leaseId)
-                    .setTTL(ttl.result())
-                    .build();
+            var renewed = LeaseKeepAliveResponse.newBuilder().setID(renewal.leaseId);
+            LeaseKeepAliveResponse body = renewed.setTTL(ttl.result()).build();
             boolean identified = info.appliedIndex() >= renewal.identifiedFrom;
             sink.send(ResponseHeaders.response(
                     identified ? StoreIds.with(renewal.header, info.storeId()) : renewal.header, body));

@@ -102,12 +102,8 @@ public final class SnapshotStream extends ServedStream {
     }
 
     private static byte[] piece(ByteString bytes, long remaining) {
-        return SnapshotResponse.newBuilder()
-                .setBlob(bytes)
-                .setRemainingBytes(remaining)
-                .setVersion(Version.STORAGE)
-                .build()
-                .toByteArray();
+        var response = SnapshotResponse.newBuilder().setVersion(Version.STORAGE);
+        return response.setBlob(bytes).setRemainingBytes(remaining).build().toByteArray();
     }
 
     private void close(StateSnapshots.Snapshot done) {

@@ -382,9 +382,8 @@ public final class WatchStream extends ServedStream {
     }
 
     private WatchResponse.Builder response(long revision, long id) {
-        return WatchResponse.newBuilder()
-                .setHeader(shared.headers().at(revision))
-                .setWatchId(id);
+        var header = shared.headers().at(revision);
+        return WatchResponse.newBuilder().setHeader(header).setWatchId(id);
     }
 
     private void sendControl(WatchResponse.Builder response) {

@@ -52,9 +52,8 @@ public record MemberChanges(ChangeChecks checks, MemberEvents events) {
             case MEMBER_ADD -> {
                 Member member = Member.parseFrom(command.body());
                 checks.add(member.getID(), member.getPeerURLsList(), member.getIsLearner());
-                yield member.getIsLearner()
-                        ? MembershipChange.addLearner(member.getID())
-                        : MembershipChange.addVoter(member.getID());
+                long id = member.getID();
+                yield member.getIsLearner() ? MembershipChange.addLearner(id) : MembershipChange.addVoter(id);
             }
             case MEMBER_PROMOTE -> {
                 long id = MemberPromoteRequest.parseFrom(command.body()).getID();

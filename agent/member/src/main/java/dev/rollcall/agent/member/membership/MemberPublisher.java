@@ -122,11 +122,8 @@ public final class MemberPublisher {
     }
 
     private Future<CommandResult> publish() {
-        Member member = Member.newBuilder()
-                .setID(address.self())
-                .setName(name)
-                .addAllClientURLs(toStrings(address.clientUrls()))
-                .build();
+        Member.Builder named = Member.newBuilder().setID(address.self()).setName(name);
+        Member member = named.addAllClientURLs(toStrings(address.clientUrls())).build();
         return proposer.propose(CommandKind.PUBLISH, member.toByteArray(), 0);
     }
 

@@ -30,12 +30,8 @@ public record ForwardRefusal(long requestId, long term, int code, String text) {
     }
 
     public byte[] encode() {
-        return Buffer.buffer(20 + text.length())
-                .appendLong(requestId)
-                .appendLong(term)
-                .appendInt(code)
-                .appendString(text)
-                .getBytes();
+        Buffer out = Buffer.buffer(20 + text.length()).appendLong(requestId).appendLong(term);
+        return out.appendInt(code).appendString(text).getBytes();
     }
 
     /** Reads what {@link #encode} wrote. */

@@ -22,7 +22,6 @@ import dev.rollcall.agent.http.consul.common.ConsulErrors;
 import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.store.TokenFormats;
-import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.table.Lookup;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
@@ -31,7 +30,6 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.function.BiConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +44,6 @@ public final class KvRoutes {
     private static final String TXN = "/v1/txn";
     private static final CrossOriginFilter ORIGINS = new CrossOriginFilter(ConsulResponse::error);
 
-    private final Supplier<SiteDirectory> sites;
     private final BodyMemory memory;
     /** Apart from {@link #memory}, because a transaction keeps its body while it waits for the memory of its results. */
     private final BodyMemory txnMemory;
@@ -99,7 +96,6 @@ public final class KvRoutes {
         this.stores = stores;
         this.table = table;
         this.node = node;
-        this.sites = table::directory;
         this.memory = new BodyMemory(valueBytes);
         this.txnMemory = new BodyMemory(valueBytes / 4);
         List<EtcdClient> renewers = stores.renewers().stream()
@@ -192,7 +188,7 @@ public final class KvRoutes {
         }
         return route.handler(context -> CommonParameters.check(context, gate.tolerated()))
                 .handler(context -> {
-                    CommonParameters.requireDatacenter(context, sites.get());
+                    CommonParameters.requireDatacenter(context, table.directory());
                     handler.accept(handlers(context), context);
                 });
     }
