@@ -209,8 +209,11 @@ public final class DiscoveryRoutes {
             filter(context);
             unknown.report(context, isStream(context) ? List.of("filter", TextSearch.PARAMETER) : LIST_PARAMETERS);
             Target conditions = conditionsOf(context);
-            String site = isStream(context) ? "" : conditions.site();
-            isSite(context, site);
+            String site = conditions.site();
+            boolean linked = isSite(context, site) && lookup.directory().links().containsKey(site);
+            if (linked && isStream(context)) {
+                throw new RejectedException(400, "the stream of all services is of this site: follow single services");
+            }
             catalog.site(site)
                     .map(ofSite -> {
                         context.put(CATALOG, ofSite).put(SOURCE, lookup.site(site));
