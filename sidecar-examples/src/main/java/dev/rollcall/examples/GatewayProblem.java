@@ -18,11 +18,7 @@ record GatewayProblem(int status, String title, String detail) {
     static final String MEDIA_TYPE = "application/problem+json";
 
     Buffer body() {
-        return new JsonObject()
-                .put("type", "about:blank")
-                .put("title", title)
-                .put("status", status)
-                .put("detail", detail)
+        return JsonObject.of("type", "about:blank", "title", title, "status", status, "detail", detail)
                 .toBuffer();
     }
 

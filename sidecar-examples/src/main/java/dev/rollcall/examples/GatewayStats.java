@@ -43,11 +43,8 @@ final class GatewayStats implements RequestObserver {
                         .put("answered", counts.answered.sum())
                         .put("unreachable", counts.unreachable.sum())
                         .put("broken", counts.broken.sum())));
-        return new JsonObject()
-                .put("requests", requests.sum())
-                .put("problems", problems.sum())
-                .put("retried", retried.sum())
-                .put("instances", each);
+        return JsonObject.of(
+                "requests", requests.sum(), "problems", problems.sum(), "retried", retried.sum(), "instances", each);
     }
 
     private Counts counts(ServiceEndpoint server) {

@@ -94,10 +94,7 @@ record ClusterView(DemoCluster cast, DemoHttpClient api, StepRunner steps) {
         if (members.stream().filter(member -> member.term() != null).count() < reachable) {
             return "";
         }
-        return members.stream()
-                .filter(Member::leader)
-                .map(Member::name)
-                .findFirst()
-                .orElse("");
+        Optional<Member> leader = members.stream().filter(Member::leader).findFirst();
+        return leader.map(Member::name).orElse("");
     }
 }

@@ -57,10 +57,8 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
                 () -> cast.gateways.stream().allMatch(gateway -> api.get(gateway.port, "/_ready") != null);
         steps.await("both gateways are ready", start, CLUSTER_START_LIMIT, ready);
         cast.gateways.forEach(gateway -> gateway.rate(DEFAULT_RATE));
-        steps.await(
-                "every instance responds through both gateways",
-                ALL_RESPOND_LIMIT,
-                () -> cast.initialSidecars().stream().allMatch(sidecar -> respondsThroughBoth(sidecar)));
+        BooleanSupplier respond = () -> cast.initialSidecars().stream().allMatch(this::respondsThroughBoth);
+        steps.await("every instance responds through both gateways", ALL_RESPOND_LIMIT, respond);
     }
 
     /** (a) Starts a new instance with its agent, which then receives traffic. */
@@ -126,11 +124,9 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
         int survivors = cast.voters.size() - 1;
         long expiry = leaseEnd(victim, "the leader's agent");
         victim.agent().kill();
-        steps.await(
-                "the other voters have elected a new leader",
-                ELECTION_LIMIT,
-                () -> view.registered(
-                        otherRegistrations, all -> view.leader(survivors).isPresent()));
+        BooleanSupplier elected = () -> view.registered(
+                otherRegistrations, all -> view.leader(survivors).isPresent());
+        steps.await("the other voters have elected a new leader", ELECTION_LIMIT, elected);
         awaitExpiry(victim, otherRegistrations, expiry);
 
         long restarted = System.nanoTime();
@@ -153,10 +149,8 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
         Duration limit = cast.ttl.plus(EXPIRY_GRACE);
         steps.await("their leases have expired; every other agent keeps them as suspect", paused, limit, suspect);
         List<BooleanSupplier> responses = lost.stream().map(this::respondsAgain).toList();
-        steps.await(
-                "both instances still respond through both gateways",
-                ALL_RESPOND_LIMIT,
-                () -> responses.stream().allMatch(BooleanSupplier::getAsBoolean));
+        BooleanSupplier respond = () -> responses.stream().allMatch(BooleanSupplier::getAsBoolean);
+        steps.await("both instances still respond through both gateways", ALL_RESPOND_LIMIT, respond);
 
         screen.print("    Resuming both agents.");
         long resumed = System.nanoTime();
@@ -169,13 +163,11 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
     /** (f) Registers a database that has no agent, at this port. */
     void external(int port) {
         screen.print("(f) Registering a database that has no agent: its definition is in the store.");
-        run(
-                cast.clients.get(0),
-                "register db --id db-1 --address 127.0.0.1 --port " + port + " --check tcp://127.0.0.1:" + port);
-        steps.await(
-                "a voter has checked it, and every agent lists it",
-                FIRST_CHECK_LIMIT,
-                () -> cast.initialSidecars().stream().allMatch(sidecar -> view.endpointsAre(sidecar, "db", "db-1")));
+        String line = "register db --id db-1 --address 127.0.0.1 --port " + port + " --check tcp://127.0.0.1:" + port;
+        run(cast.clients.get(0), line);
+        BooleanSupplier listed =
+                () -> cast.initialSidecars().stream().allMatch(sidecar -> view.endpointsAre(sidecar, "db", "db-1"));
+        steps.await("a voter has checked it, and every agent lists it", FIRST_CHECK_LIMIT, listed);
     }
 
     /** (g) Drains an instance at an agent that does not own it; no request fails. */
@@ -197,10 +189,8 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
         newPhases();
         Sidecar agent = cast.sidecarOf("payments-1");
         run(agent, "set orders/orders-3 --tag canary");
-        steps.await(
-                "canary.orders is orders-3",
-                LIST_UPDATE_LIMIT,
-                () -> view.endpointsAre(agent, "canary.orders", "orders-3"));
+        BooleanSupplier tagged = () -> view.endpointsAre(agent, "canary.orders", "orders-3");
+        steps.await("canary.orders is orders-3", LIST_UPDATE_LIMIT, tagged);
         run(agent, "split orders canary=10");
         steps.await(
                 "orders-3 gets 8 to 12 % of 200 requests through a gateway",
@@ -221,10 +211,8 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
         Sidecar agent = cast.voters.get(0);
         screen.print(
                 "(i) Reading the history of orders. ~ marks changes of which only the latest possible time is known.");
-        steps.await(
-                "it has the drain of orders-4, and the crash and the return of orders-3",
-                HISTORY_LIMIT,
-                () -> containsInOrder(api.history(agent.clientPort(), "orders"), RECORDED_EVENTS));
+        BooleanSupplier recorded = () -> containsInOrder(api.history(agent.clientPort(), "orders"), RECORDED_EVENTS);
+        steps.await("it has the drain of orders-4, and the crash and the return of orders-3", HISTORY_LIMIT, recorded);
         run(agent, "history orders");
     }
 
@@ -251,16 +239,12 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
 
     private void stop(Sidecar leaving) {
         leaving.app().terminate();
-        steps.await(
-                "orders-4 has completed its requests and exited",
-                MAX_REQUEST_TIME.plus(TOLERANCE),
-                () -> !leaving.app().isAlive());
+        BooleanSupplier exited = () -> !leaving.app().isAlive();
+        steps.await("orders-4 has completed its requests and exited", MAX_REQUEST_TIME.plus(TOLERANCE), exited);
         leaving.agent().terminate();
-        steps.await(
-                "its agent has revoked the lease and exited",
-                DemoCluster.DRAIN_DELAY.plus(TOLERANCE),
-                () -> !leaving.agent().isAlive()
-                        && view.registered(Map.of(), all -> !all.containsKey(leaving.instance())));
+        BooleanSupplier revoked = () ->
+                !leaving.agent().isAlive() && view.registered(Map.of(), all -> !all.containsKey(leaving.instance()));
+        steps.await("its agent has revoked the lease and exited", DemoCluster.DRAIN_DELAY.plus(TOLERANCE), revoked);
         int exitCode = leaving.agent().exitCode();
         steps.require(exitCode == 0, "the agent's exit code is " + exitCode);
     }
@@ -270,15 +254,14 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
      * the latest.
      */
     private void awaitExpiry(Sidecar victim, Map<String, Registration> otherRegistrations, long notBefore) {
+        BooleanSupplier expired = () -> view.registered(otherRegistrations, all -> {
+            boolean gone = !all.containsKey(victim.instance());
+            boolean early = gone && System.nanoTime() < notBefore;
+            steps.require(!early, victim.instance() + " was deregistered before its lease expired");
+            return gone;
+        });
         steps.await(
-                victim.instance() + " is deregistered when its lease expires",
-                cast.ttl.plus(EXPIRY_GRACE),
-                () -> view.registered(otherRegistrations, all -> {
-                    boolean gone = !all.containsKey(victim.instance());
-                    boolean early = gone && System.nanoTime() < notBefore;
-                    steps.require(!early, victim.instance() + " was deregistered before its lease expired");
-                    return gone;
-                }));
+                victim.instance() + " is deregistered when its lease expires", cast.ttl.plus(EXPIRY_GRACE), expired);
     }
 
     /** Returns the earliest {@link System#nanoTime} at which the lease of an instance can expire. */
@@ -290,11 +273,9 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
     }
 
     private void awaitRegistration(Sidecar victim, Map<String, Registration> otherRegistrations, long restartedNanos) {
-        steps.await(
-                victim.instance() + " is registered again",
-                restartedNanos,
-                AGENT_RESTART_LIMIT,
-                () -> view.registered(otherRegistrations, all -> ClusterView.hasStatus(all, victim, "passing")));
+        BooleanSupplier passing =
+                () -> view.registered(otherRegistrations, all -> ClusterView.hasStatus(all, victim, "passing"));
+        steps.await(victim.instance() + " is registered again", restartedNanos, AGENT_RESTART_LIMIT, passing);
     }
 
     private void awaitOrders(String what, String... instances) {
@@ -302,10 +283,8 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
     }
 
     private void awaitVoters() {
-        steps.await(
-                "all three voters are running and agree on a leader",
-                VOTERS_READY_LIMIT,
-                () -> view.leader(cast.voters.size()).isPresent());
+        BooleanSupplier agree = () -> view.leader(cast.voters.size()).isPresent();
+        steps.await("all three voters are running and agree on a leader", VOTERS_READY_LIMIT, agree);
     }
 
     private void requireAlive(Sidecar sidecar) {
@@ -327,17 +306,14 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
     }
 
     private void awaitRequests(long count) {
+        BooleanSupplier sent = () -> cast.withoutRetries.phase().sent.sum() >= count;
         steps.await(
-                count + " requests have been sent",
-                Duration.ofSeconds(2 * REQUESTS_AROUND_DRAIN / DRAIN_RATE),
-                () -> cast.withoutRetries.phase().sent.sum() >= count);
+                count + " requests have been sent", Duration.ofSeconds(2 * REQUESTS_AROUND_DRAIN / DRAIN_RATE), sent);
     }
 
     private void report(LoadGenerator.Phase phase, String gateway, boolean mayFail) {
-        steps.require(
-                mayFail || phase.failed.sum() == 0,
-                gateway + ": " + phase.failed + " of " + phase.sent + " requests failed, last error: "
-                        + phase.lastFailure);
+        String failures = gateway + ": " + phase.failed + " of " + phase.sent + " requests failed";
+        steps.require(mayFail || phase.failed.sum() == 0, failures + ", last error: " + phase.lastFailure);
         steps.reportCheck(gateway + ": " + phase.succeeded + " requests succeeded, " + phase.failed + " failed");
     }
 
@@ -346,10 +322,8 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
         LoadGenerator.Phase completedWithoutRetries = cast.withoutRetries.phase();
         LoadGenerator.Phase completedWithRetries = cast.withRetries.phase();
         newPhases();
-        steps.await(
-                "every request has completed",
-                MAX_REQUEST_TIME.plus(TOLERANCE),
-                () -> completedWithoutRetries.isSettled() && completedWithRetries.isSettled());
+        BooleanSupplier settled = () -> completedWithoutRetries.isSettled() && completedWithRetries.isSettled();
+        steps.await("every request has completed", MAX_REQUEST_TIME.plus(TOLERANCE), settled);
         report(completedWithoutRetries, "retries off", mayFailWithoutRetries);
         report(completedWithRetries, "retries on", false);
     }

@@ -157,7 +157,7 @@ public final class BenchCommand implements ExternalCommand {
 
         @Override
         void validate() {
-            refuseIf(reads < 0 || reads > 100, "--reads: 0 to 100 expected, not " + reads);
+            requireRange("--reads", reads, 0, 100);
         }
 
         @Override

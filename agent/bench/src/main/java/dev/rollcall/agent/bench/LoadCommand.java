@@ -118,14 +118,10 @@ abstract class LoadCommand extends RemoteCommand implements Callable<Integer> {
                     .put("errors", errorCounts(result))
                     .encode());
         } else {
+            String pace = options.ratePerSecond() > 0 ? ", " + options.ratePerSecond() + " a second" : "";
             println(
                     "%s: %,d clients on %,d connections, keys of %,d bytes, values of %,d bytes%s",
-                    name(),
-                    options.clients(),
-                    pool.size(),
-                    options.keySizeBytes(),
-                    options.valueSizeBytes(),
-                    options.ratePerSecond() > 0 ? ", " + options.ratePerSecond() + " a second" : "");
+                    name(), options.clients(), pool.size(), options.keySizeBytes(), options.valueSizeBytes(), pace);
             println("%-11s %,d in %.2f s", unit, result.operations(), result.elapsedNanos() / 1e9);
             println("throughput  %,.0f/s", result.throughput());
             println("latency ms  %s", latency(result));

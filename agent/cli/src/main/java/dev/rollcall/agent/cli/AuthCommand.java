@@ -113,10 +113,9 @@ final class AuthCommand {
         final void requireUser(String user) {
             boolean reserved = user.equals(ROOT) || user.equals(TokenFormats.VOTER_USER);
             refuseIf(reserved, "the user " + user + " is reserved: name another with --for");
-            if (!user.matches("[A-Za-z0-9@_][A-Za-z0-9@._-]*")) {
-                throw usage("'" + user + "' cannot be the user of a service:"
-                        + " give --for a name of letters, digits, '@', '.', '_' and '-'");
-            }
+            boolean valid = user.matches("[A-Za-z0-9@_][A-Za-z0-9@._-]*");
+            String advice = "give --for a name of letters, digits, '@', '.', '_' and '-'";
+            refuseIf(!valid, "'" + user + "' cannot be the user of a service: " + advice);
         }
 
         final void report(JsonObject result) {
@@ -133,10 +132,8 @@ final class AuthCommand {
         }
 
         static Permission key(Permission.Type type, String key) {
-            return Permission.newBuilder()
-                    .setPermType(type)
-                    .setKey(ByteString.copyFromUtf8(key))
-                    .build();
+            ByteString bytes = ByteString.copyFromUtf8(key);
+            return Permission.newBuilder().setPermType(type).setKey(bytes).build();
         }
     }
 

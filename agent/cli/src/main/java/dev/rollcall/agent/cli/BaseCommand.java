@@ -38,7 +38,11 @@ public abstract class BaseCommand {
     }
 
     protected final void requireRange(String option, int value, int max) {
-        refuseIf(value < 1 || value > max, option + ": 1 to " + max + " expected, not " + value);
+        requireRange(option, value, 1, max);
+    }
+
+    protected final void requireRange(String option, long value, long min, long max) {
+        refuseIf(value < min || value > max, option + ": " + min + " to " + max + " expected, not " + value);
     }
 
     /** Returns the result of a parser of options. Its refusal is a usage error, whose message begins with the prefix. */

@@ -120,9 +120,8 @@ final class BlockingEtcdClient implements AutoCloseable {
     /** Waits for a response. */
     static <T> T await(Future<T> response) {
         try {
-            return response.toCompletionStage()
-                    .toCompletableFuture()
-                    .get(TIMEOUT_MS + CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+            var result = response.toCompletionStage().toCompletableFuture();
+            return result.get(TIMEOUT_MS + CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             throw new CommandException(String.valueOf(response.cause().getMessage()));
         } catch (TimeoutException e) {
@@ -221,11 +220,8 @@ final class BlockingEtcdClient implements AutoCloseable {
 
     @Override
     public void close() {
-        vertx.close()
-                .toCompletionStage()
-                .toCompletableFuture()
-                .completeOnTimeout(null, CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                .join();
+        var closed = vertx.close().toCompletionStage().toCompletableFuture();
+        closed.completeOnTimeout(null, CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS).join();
     }
 
     private <T extends Message> Future<T> start(Backend backend, EtcdMethod method, Message request, Parser<T> parser) {

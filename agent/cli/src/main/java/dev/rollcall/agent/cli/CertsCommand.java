@@ -95,9 +95,8 @@ final class CertsCommand {
                 // Members are also clients of each other's client port.
                 print(certificates.issue("server", null, Use.PEER, names, validity), "client port");
                 print(peers.issue("peer", null, Use.PEER, names, validity), "peer port");
-                print(
-                        certificates.issue("agent", null, Use.PEER, withLocal(agentHosts), validity),
-                        "client agents, which need only these and ca.crt");
+                var ofAgents = certificates.issue("agent", null, Use.PEER, withLocal(agentHosts), validity);
+                print(ofAgents, "client agents, which need only these and ca.crt");
                 for (String user : users) {
                     print(certificates.issue("client-" + user, user, Use.CLIENT, List.of(), validity), "user " + user);
                 }

@@ -103,10 +103,8 @@ final class DoctorCommand extends RemoteCommand implements Callable<Integer> {
             boolean problem = decisive.test(check);
             problems += problem ? found : 0;
             warnings += problem ? 0 : found;
-            table.row(
-                    check.name(),
-                    found > 0 ? problem ? "PROBLEM" : "warning" : check.skipped() ? "skipped" : "ok",
-                    found > 0 ? "see below" : check.summary());
+            String result = found > 0 ? problem ? "PROBLEM" : "warning" : check.skipped() ? "skipped" : "ok";
+            table.row(check.name(), result, found > 0 ? "see below" : check.summary());
         }
         table.print(out);
         for (CheckOutcome check : checks) {
@@ -129,11 +127,9 @@ final class DoctorCommand extends RemoteCommand implements Callable<Integer> {
                 findings.add(JsonObject.of("problem", finding.problem(), "action", finding.action()));
             }
             String failed = decisive.test(check) ? "problem" : "warning";
-            all.add(new JsonObject()
-                    .put("check", check.name())
-                    .put("result", check.findings().isEmpty() ? check.skipped() ? "skipped" : "ok" : failed)
-                    .put("details", check.summary())
-                    .put("problems", findings));
+            String result = check.findings().isEmpty() ? check.skipped() ? "skipped" : "ok" : failed;
+            all.add(JsonObject.of(
+                    "check", check.name(), "result", result, "details", check.summary(), "problems", findings));
         }
         return all;
     }

@@ -67,9 +67,8 @@ final class DrainCommand extends RemoteCommand implements Runnable {
         refuseIf(service == null && id != null, "--id needs the name of the service");
         JsonObject request = override.request(this).put("drain", !undo);
         InstanceName name = service == null ? null : InstanceName.parse(this, service, id);
-        if (untilRestart && (undo || override.isGiven() || (name != null && name.hasId()))) {
-            throw usage("--until-restart takes no ID, --undo, --reason, --for or --until");
-        }
+        boolean conflicting = undo || override.isGiven() || (name != null && name.hasId());
+        refuseIf(untilRestart && conflicting, "--until-restart takes no ID, --undo, --reason, --for or --until");
         if (name != null && name.hasId()) {
             AgentHttp http = agentHttp();
             JsonReader instance = override(http, name.requireWhole(http), request, wait);
@@ -160,12 +159,8 @@ final class DrainCommand extends RemoteCommand implements Runnable {
         List<JsonReader> instances = result.children("services");
         Table table = new Table("SERVICE", "ID", "STATUS", "STATE", "REGISTERED ID");
         for (JsonReader each : instances) {
-            table.row(
-                    RegisteredNames.service(each),
-                    each.text("id"),
-                    each.text("status"),
-                    each.text("state"),
-                    each.text("registeredId"));
+            String name = RegisteredNames.service(each);
+            table.row(name, each.text("id"), each.text("status"), each.text("state"), each.text("registeredId"));
         }
         printResult(result.source(), table.omitEmpty("REGISTERED ID").text());
         out().flush();

@@ -109,9 +109,8 @@ final class ExportCommand {
                 return null;
             }
             String[] parts = user == null ? new String[0] : user.split(":", 2);
-            if (parts.length != (passwordFile == null ? 2 : 1)) {
-                throw usage("give --to-user NAME:PASSWORD, or --to-user NAME and --to-password-file");
-            }
+            boolean onePassword = parts.length == (passwordFile == null ? 2 : 1);
+            refuseIf(!onePassword, "give --to-user NAME:PASSWORD, or --to-user NAME and --to-password-file");
             return new CredentialOptions.Login(
                     parts[0], passwordFile == null ? parts[1] : PasswordFile.read(passwordFile), "--to-user");
         }

@@ -19,9 +19,8 @@ record InstanceName(String service, String id) {
         for (String part : parts) {
             // An unset variable of a script must not select all instances, and dots would change the path of the
             // request.
-            if (part.isBlank() || part.equals(".") || part.equals("..")) {
-                throw command.usage("'" + part + "' is not the name of a service or the ID of an instance");
-            }
+            boolean invalid = part.isBlank() || part.equals(".") || part.equals("..");
+            command.refuseIf(invalid, "'" + part + "' is not the name of a service or the ID of an instance");
         }
         return new InstanceName(parts[0], parts.length == 2 ? parts[1] : "");
     }

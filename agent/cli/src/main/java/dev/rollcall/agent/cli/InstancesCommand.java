@@ -75,10 +75,8 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
             return listing.source().encode();
         }
         List<JsonReader> instances = listing.children("instances");
-        if (!instances.isEmpty()
-                && filter.site.isBlank()
-                && !listing.has("failedOverTo")
-                && !Target.namesSite(service)) {
+        boolean ofSites = !filter.site.isBlank() || listing.has("failedOverTo");
+        if (!instances.isEmpty() && !ofSites && !Target.namesSite(service)) {
             instances.forEach(local -> local.source().remove("site"));
         }
         return instances.isEmpty() ? none() : InstanceTable.of(instances, service.isEmpty());

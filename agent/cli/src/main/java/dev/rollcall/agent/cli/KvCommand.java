@@ -84,11 +84,9 @@ final class KvCommand {
             if (json()) {
                 JsonArray pairs = new JsonArray();
                 response.getKvsList().forEach(pair -> pairs.add(KvCommand.json(pair)));
-                out().println(revisionJson(response.getHeader())
-                        .put("count", response.getCount())
-                        .put("more", response.getMore())
-                        .put("kvs", pairs)
-                        .encode());
+                JsonObject result = revisionJson(response.getHeader()).put("count", response.getCount());
+                result.put("more", response.getMore()).put("kvs", pairs);
+                out().println(result.encode());
             } else {
                 for (KeyValue pair : response.getKvsList()) {
                     println(pair.getKey());

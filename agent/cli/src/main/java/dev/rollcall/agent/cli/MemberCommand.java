@@ -199,12 +199,9 @@ final class MemberCommand {
             }
             Table table = new Table("ID", "NAME", "ROLE", "PEER URLS", "CLIENT URLS");
             for (Member member : members) {
-                table.row(
-                        Long.toHexString(member.getID()),
-                        member.getName(),
-                        role(member),
-                        String.join(",", member.getPeerURLsList()),
-                        String.join(",", member.getClientURLsList()));
+                String peerUrls = String.join(",", member.getPeerURLsList());
+                String clientUrls = String.join(",", member.getClientURLsList());
+                table.row(Long.toHexString(member.getID()), member.getName(), role(member), peerUrls, clientUrls);
             }
             out().println(json() ? MemberCommand.json(members).encode() : table.text());
         }
@@ -224,11 +221,9 @@ final class MemberCommand {
                         || Long.toHexString(row.getID()).equalsIgnoreCase(member))
                 .toList();
         if (found.size() != 1) {
-            throw new CommandException(
-                    found.isEmpty()
-                            ? "the cluster has no member '" + member + "'"
-                            : found.size() + " members have the name '" + member
-                                    + "': use an ID of 'rollcall member list'");
+            String several =
+                    found.size() + " members have the name '" + member + "': use an ID of 'rollcall member list'";
+            throw new CommandException(found.isEmpty() ? "the cluster has no member '" + member + "'" : several);
         }
         return found.get(0).getID();
     }

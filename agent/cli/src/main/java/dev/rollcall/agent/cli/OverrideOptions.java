@@ -31,9 +31,8 @@ final class OverrideOptions {
     JsonObject request(RemoteCommand command) {
         command.refuseIf(duration != null && until != null, "--for and --until contradict each other");
         Instant end = until == null ? null : Times.future(until);
-        if (until != null && end == null) {
-            throw command.usage("--until: '" + until + "' is not a time like 18:00 or 2026-01-31T18:00");
-        }
+        boolean invalid = until != null && end == null;
+        command.refuseIf(invalid, "--until: '" + until + "' is not a time like 18:00 or 2026-01-31T18:00");
         return AgentHttp.withoutNulls(
                 JsonObject.of("reason", reason, "for", duration, "until", end == null ? null : end.toString()));
     }

@@ -76,9 +76,8 @@ final class SiteAddCommand extends SiteCommand.Change {
             throw new CommandException("a cluster has at most " + SiteDirectory.MAX_LINKS + " links: remove one");
         }
         String state = get(SiteDirectory.LINKS + site);
-        state = state.isEmpty()
-                ? LinkState.connecting(System.currentTimeMillis()).encode().encode()
-                : state;
+        JsonObject connecting = LinkState.connecting(System.currentTimeMillis()).encode();
+        state = state.isEmpty() ? connecting.encode() : state;
         var stored = execute(set(SiteLink.DEFINITIONS + site, definition), set(SiteDirectory.LINKS + site, state));
         long revision = stored.getHeader().getRevision();
         JsonReader report = force ? new JsonReader(link.withoutSecrets()) : awaitCopy(revision);

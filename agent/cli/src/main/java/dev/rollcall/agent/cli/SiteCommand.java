@@ -37,9 +37,8 @@ final class SiteCommand {
         try {
             return http.get("/v1/sites", "links");
         } catch (CommandException e) {
-            throw e.httpStatus() == 404
-                    ? new CommandException("the agent is older than 0.3.0 and has no sites: upgrade it")
-                    : e;
+            String tooOld = "the agent is older than 0.3.0 and has no sites: upgrade it";
+            throw e.httpStatus() == 404 ? new CommandException(tooOld) : e;
         }
     }
 

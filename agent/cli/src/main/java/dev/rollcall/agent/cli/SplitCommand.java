@@ -47,9 +47,8 @@ final class SplitCommand extends RemoteCommand implements Runnable {
     @Override
     public void run() {
         refuseIf(reset && !shares.isEmpty(), "--reset takes no shares");
-        if (service == null ? reset : SHARE.matcher(service).matches()) {
-            throw usage("name the service first, as in rollcall split web canary=10");
-        }
+        boolean unnamed = service == null ? reset : SHARE.matcher(service).matches();
+        refuseIf(unnamed, "name the service first, as in rollcall split web canary=10");
         refuseIf(force && shares.isEmpty(), "--force needs shares, such as canary=10");
         if (service == null) {
             list();
@@ -65,9 +64,8 @@ final class SplitCommand extends RemoteCommand implements Runnable {
             if (!share.matches()) {
                 throw usage("'" + text + "' is not TAG=PERCENT with a whole number from 0 to 100, such as canary=10");
             }
-            if (percents.put(share.group(1), Integer.valueOf(share.group(2))) != null) {
-                throw usage("the tag '" + share.group(1) + "' is named twice: give it one share");
-            }
+            boolean repeated = percents.put(share.group(1), Integer.valueOf(share.group(2))) != null;
+            refuseIf(repeated, "the tag '" + share.group(1) + "' is named twice: give it one share");
         }
         return parse("", () -> new Split(percents));
     }
@@ -95,11 +93,9 @@ final class SplitCommand extends RemoteCommand implements Runnable {
     private void print(String name, JsonReader result) {
         Table table = new Table("TAG", "SPLIT", "ENDPOINTS", "SHARE");
         for (JsonReader part : result.children("parts")) {
-            table.row(
-                    part.text("tag").equals(Split.REST) ? "(others)" : part.text("tag"),
-                    Table.percent(part.number("percent")),
-                    part.number("endpoints"),
-                    Table.percent(part.source().getNumber("share")));
+            String tag = part.text("tag").equals(Split.REST) ? "(others)" : part.text("tag");
+            String share = Table.percent(part.source().getNumber("share"));
+            table.row(tag, Table.percent(part.number("percent")), part.number("endpoints"), share);
         }
         boolean none = result.object("split").isEmpty();
         printResult(result.source(), none ? PlainText.escape(name) + " has no split" : table.text());

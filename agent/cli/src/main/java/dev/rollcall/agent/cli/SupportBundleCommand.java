@@ -81,9 +81,8 @@ final class SupportBundleCommand extends RemoteCommand implements Callable<Integ
             report("set ROLLCALL_USER=NAME:PASSWORD to a user with the role root");
         }
         int agents = diagnosis.agents().size();
-        printResult(
-                JsonObject.of("file", file.toString(), "agents", agents, "complete", complete),
-                "saved " + file + ": " + complete + " of " + agents + " agents are complete");
+        JsonObject result = JsonObject.of("file", file.toString(), "agents", agents, "complete", complete);
+        printResult(result, "saved " + file + ": " + complete + " of " + agents + " agents are complete");
         return complete == 0 ? 1 : 0;
     }
 

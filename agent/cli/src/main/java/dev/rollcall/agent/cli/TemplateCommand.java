@@ -77,9 +77,8 @@ final class TemplateCommand extends LastingCommand {
                 return 0;
             }
             OutputFile file = new OutputFile(to, exec, execTimeout == null ? Duration.ofSeconds(30) : execTimeout);
-            if (Files.exists(to) && Files.exists(template) && Files.isSameFile(template, to)) {
-                throw usage("--to is the template itself");
-            }
+            boolean sameFile = Files.exists(to) && Files.exists(template) && Files.isSameFile(template, to);
+            refuseIf(sameFile, "--to is the template itself");
             if (once) {
                 file.write(updater.renderOnce(file.name(), file.hasContent()));
                 file.runPendingCommand();
@@ -95,13 +94,11 @@ final class TemplateCommand extends LastingCommand {
     }
 
     private void requireConsistentOptions() {
-        if (to == null && (!once || exec != null)) {
-            throw usage(once ? "--exec needs --to" : "give --to, or --once to print the result");
-        }
+        refuseIf(to == null && !once, "give --to, or --once to print the result");
+        refuseIf(to == null && exec != null, "--exec needs --to");
         refuseIf(exec != null && exec.isBlank(), "--exec is empty");
-        if (execTimeout != null && (exec == null || execTimeout.isZero())) {
-            throw usage("--exec-timeout needs --exec, and must not be 0");
-        }
+        boolean uselessTimeout = execTimeout != null && (exec == null || execTimeout.isZero());
+        refuseIf(uselessTimeout, "--exec-timeout needs --exec, and must not be 0");
         refuseIf(wait != null && once, "--wait and --once contradict each other");
     }
 

@@ -40,9 +40,8 @@ final class Times {
             // Perhaps it has a date.
         }
         try {
-            return LocalDateTime.parse(text.replace(' ', 'T'))
-                    .atZone(now.getZone())
-                    .toInstant();
+            LocalDateTime local = LocalDateTime.parse(text.replace(' ', 'T'));
+            return local.atZone(now.getZone()).toInstant();
         } catch (DateTimeException notLocal) {
             return null;
         }

@@ -240,10 +240,8 @@ final class XdsCommand {
                 // The route looks for the host in lower case.
                 String name = service.replaceFirst("=(http2|grpc)$", "").toLowerCase(Locale.ROOT);
                 refuseIf(name.contains("?"), "--service takes no parameters: write primary.db or web.service.west");
-                if (name.contains("=")) {
-                    throw usage("--service " + service
-                            + " has an unknown protocol: use =http2, =grpc, or none for HTTP/1.1");
-                }
+                String advice = "use =http2, =grpc, or none for HTTP/1.1";
+                refuseIf(name.contains("="), "--service " + service + " has an unknown protocol: " + advice);
                 refuseIf(names.contains(name), "--service names " + name + " twice");
                 names.add(Labels.requireName("--service", name));
                 JsonObject cluster = JsonObject.of(

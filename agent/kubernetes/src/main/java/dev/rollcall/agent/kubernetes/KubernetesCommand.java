@@ -87,9 +87,8 @@ public final class KubernetesCommand implements ExternalCommand {
             boolean legal = scope.stream().allMatch(DnsLabel::isLegal);
             refuseIf(!legal, "--namespaces: give names in lower case, separated by commas");
             Duration expiry = Objects.requireNonNullElse(GoDuration.parse(expireAfter), Duration.ZERO);
-            refuseIf(
-                    expiry.toSeconds() < MIN_EXPIRY_SECONDS,
-                    "--expire-after: give " + MIN_EXPIRY_SECONDS + "s or more, such as 30m or 24h");
+            boolean tooShort = expiry.toSeconds() < MIN_EXPIRY_SECONDS;
+            refuseIf(tooShort, "--expire-after: give " + MIN_EXPIRY_SECONDS + "s or more, such as 30m or 24h");
             String given = listen == null ? null : listen.replaceFirst("^:?(?=\\d+$)", "0.0.0.0:");
             Authority address = given == null
                     ? null

@@ -132,13 +132,11 @@ final class Outbound {
         SlicePlan plan =
                 new SlicePlan(followed.service, view, !found.target().port().isEmpty(), followed.addresses());
         if (!followed.hosts.isPending()) {
-            problems.set(
-                    followed.service.key(),
-                    Problems.Kind.InstanceLeftOut,
-                    view.instances().isEmpty()
-                            ? "the target has no instance outside this cluster: compare " + Annotations.TARGET
-                                    + " with 'rollcall services'"
-                            : plan.problem());
+            String problem = view.instances().isEmpty()
+                    ? "the target has no instance outside this cluster: compare " + Annotations.TARGET
+                            + " with 'rollcall services'"
+                    : plan.problem();
+            problems.set(followed.service.key(), Problems.Kind.InstanceLeftOut, problem);
         }
         return write(followed, plan.slices(options.manager()));
     }
@@ -224,9 +222,8 @@ final class Outbound {
             slices.forEach(slice -> slice.members().forEach(one -> earlier.put(one.hostname(), one.address())));
             return name -> {
                 String known = earlier.get(Labels.of(name));
-                return hosts.addressOf(name) == null && known != null
-                        ? ResolvedHosts.literal(known)
-                        : hosts.addressOf(name);
+                InetAddress current = hosts.addressOf(name);
+                return current == null && known != null ? ResolvedHosts.literal(known) : current;
             };
         }
 

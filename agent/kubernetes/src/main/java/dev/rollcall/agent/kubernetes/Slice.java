@@ -43,9 +43,8 @@ record Slice(
             String protocol,
             @Nullable String appProtocol) {
         static Port of(ServicePort port) {
-            Integer target = port.getTargetPort() == null
-                    ? port.getPort()
-                    : port.getTargetPort().getIntVal();
+            var targetPort = port.getTargetPort();
+            Integer target = targetPort == null ? port.getPort() : targetPort.getIntVal();
             return new Port(
                     text(port.getName()), target == null ? 0 : target, text(port.getProtocol()), port.getAppProtocol());
         }

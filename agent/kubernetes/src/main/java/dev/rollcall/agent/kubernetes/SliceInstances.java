@@ -87,14 +87,13 @@ record SliceInstances(Slice slice, List<Instance> instances, String problem) {
                 member.pod().isEmpty() ? member.address() : member.pod(),
                 cluster + "/" + service.namespace() + "/" + member.address() + "/" + port);
         ServiceAttributes names = ServiceAttributes.NONE.withNames(asked.name().equals(label) ? "" : asked.name(), "");
-        InstanceDetails details = InstanceDetails.NONE
-                .withAttributes(names.withPorts(ports))
-                .withReason(
-                        switch (member.status()) {
-                            case DRAINING -> "terminating in Kubernetes";
-                            case CRITICAL -> "not ready in Kubernetes";
-                            default -> "";
-                        });
+        String reason = switch (member.status()) {
+            case DRAINING -> "terminating in Kubernetes";
+            case CRITICAL -> "not ready in Kubernetes";
+            default -> "";
+        };
+        InstanceDetails details =
+                InstanceDetails.NONE.withAttributes(names.withPorts(ports)).withReason(reason);
         Map<String, String> meta = new TreeMap<>();
         meta.put(NAMESPACE, service.namespace());
         meta.put("kubernetes-service", service.name());

@@ -93,9 +93,8 @@ final class SlicePlan {
 
     /** Returns why an instance or a port is left out; empty if none is. */
     String problem() {
-        return problems.isEmpty()
-                ? ""
-                : problems.get(0) + (problems.size() == 1 ? "" : " (1 of " + problems.size() + " problems)");
+        String count = problems.size() == 1 ? "" : " (1 of " + problems.size() + " problems)";
+        return problems.isEmpty() ? "" : problems.get(0) + count;
     }
 
     /** A hash chooses the slice of an endpoint, so that a change rewrites one slice, and all replicas agree. */

@@ -68,10 +68,8 @@ final class SyncStatus {
                     ? "syncing with Kubernetes at " + server
                     : "standing by until this replica is elected";
         }
-        return PlainText.escape("waiting for "
-                + (hasKubernetes()
-                        ? "the store: " + importer.problem()
-                        : "Kubernetes at " + server + ": " + kubernetesProblem));
+        String kubernetes = "Kubernetes at " + server + ": " + kubernetesProblem;
+        return PlainText.escape("waiting for " + (hasKubernetes() ? "the store: " + importer.problem() : kubernetes));
     }
 
     void logChanges() {

@@ -17,10 +17,8 @@ record Watched(KubeService service, Map<String, SliceInstances> slices) {
     }
 
     String problem() {
-        return Stream.concat(
-                        Stream.of(service.problem()), slices.values().stream().map(SliceInstances::problem))
-                .filter(text -> !text.isEmpty())
-                .findFirst()
-                .orElse("");
+        Stream<String> ofSlices = slices.values().stream().map(SliceInstances::problem);
+        Stream<String> all = Stream.concat(Stream.of(service.problem()), ofSlices);
+        return all.filter(text -> !text.isEmpty()).findFirst().orElse("");
     }
 }

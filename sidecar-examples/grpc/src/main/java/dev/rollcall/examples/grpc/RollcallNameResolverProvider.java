@@ -30,14 +30,13 @@ public final class RollcallNameResolverProvider extends NameResolverProvider {
         if (!SCHEME.equals(target.getScheme())) {
             return null;
         }
-        if (target.getAuthority() == null
-                || target.getPath() == null
-                || target.getPath().length() < 2) {
+        String path = target.getPath();
+        if (target.getAuthority() == null || path == null || path.length() < 2) {
             throw new IllegalArgumentException("use rollcall://host:port/service instead of " + target);
         }
         Client etcd =
                 Client.builder().endpoints("http://" + target.getAuthority()).build();
-        return new RollcallNameResolver(etcd, target.getPath().substring(1), arguments);
+        return new RollcallNameResolver(etcd, path.substring(1), arguments);
     }
 
     @Override

@@ -24,11 +24,9 @@ public final class XdsExample {
         ManagedChannel channel = Grpc.newChannelBuilder("xds:///" + args[0], InsecureChannelCredentials.create())
                 .build();
         try {
-            System.out.println(args[0] + ": "
-                    + HealthGrpc.newBlockingStub(channel)
-                            .withDeadlineAfter(30, TimeUnit.SECONDS)
-                            .check(HealthCheckRequest.getDefaultInstance())
-                            .getStatus());
+            var health = HealthGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
+            var response = health.check(HealthCheckRequest.getDefaultInstance());
+            System.out.println(args[0] + ": " + response.getStatus());
         } catch (StatusRuntimeException e) {
             System.err.println(args[0] + ": " + e.getMessage());
             System.exit(1);

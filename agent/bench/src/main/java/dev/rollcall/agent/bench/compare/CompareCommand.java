@@ -41,17 +41,15 @@ public final class CompareCommand extends ServersCommand {
         options.nodes.forEach(size -> requireRange("--nodes", size, 7));
         List<String> names = Comparison.rowNames();
         for (String name : options.only) {
-            refuseIf(
-                    names.stream().noneMatch(row -> CompareOptions.matches(row, name)),
-                    "--only: there is no row '" + name + "', only " + String.join(", ", names));
+            boolean unknown = names.stream().noneMatch(row -> CompareOptions.matches(row, name));
+            refuseIf(unknown, "--only: there is no row '" + name + "', only " + String.join(", ", names));
         }
         refuseIf(
                 options.nodes.stream().noneMatch(size -> names.stream().anyMatch(row -> options.isMeasured(row, size))),
                 "--only: " + String.join(", ", options.only) + " is not measured with these --nodes");
         refuseIf(options.rounds < 1, "--rounds: 1 or more expected, not " + options.rounds);
         refuseIf(options.warmUp < 0, "--warm-up: 0 or more expected, not " + options.warmUp);
-        long keySpace = options.keySpace;
-        refuseIf(keySpace < 1_000 || keySpace > 9_999_999, "--key-space: 1000 to 9999999 expected, not " + keySpace);
+        requireRange("--key-space", options.keySpace, 1_000, 9_999_999);
         boolean validScale = options.scale > 0 && options.scale <= 1_000;
         refuseIf(!validScale, "--scale: above 0 and up to 1000 expected, not " + options.scale);
         refuseIf(options.trials < 1, "--trials: 1 or more expected, not " + options.trials);

@@ -68,10 +68,7 @@ public final class DiscoveryCommand extends ServersCommand {
             boolean given = spec().commandLine().getParseResult().hasMatchedOption(option);
             refuseIf(given, option + (consul == null ? " needs --consul" : " has no effect with --consul"));
         }
-        refuseIf(
-                registrations < MIN_REGISTRATIONS || registrations > MAX_REGISTRATIONS,
-                "--registrations: " + MIN_REGISTRATIONS + " to " + MAX_REGISTRATIONS + " expected, not "
-                        + registrations);
+        requireRange("--registrations", registrations, MIN_REGISTRATIONS, MAX_REGISTRATIONS);
         requireRange("--rounds", rounds, MAX_SECONDS);
         requireRange("--rest", rest, MAX_SECONDS);
         requireRange("--seconds", seconds, MAX_SECONDS);

@@ -48,9 +48,8 @@ public final class EnvoyBenchmark implements AutoCloseable {
 
     public EnvoyBenchmark(Path directory, Path launcher, Path program) {
         this.configuration = directory.resolve("envoy.json");
-        this.envoy = new ServerProcess(
-                Product.envoy(program).command(List.of("-l", "warn", "-c", configuration.toString())),
-                directory.resolve("envoy.log"));
+        List<String> command = Product.envoy(program).command(List.of("-l", "warn", "-c", configuration.toString()));
+        this.envoy = new ServerProcess(command, directory.resolve("envoy.log"));
         this.agent = new Cluster(
                 Product.rollcall(launcher).with(List.of("--dns-listen=127.0.0.1:" + dnsPort)), 1, directory, null);
     }
@@ -89,13 +88,10 @@ public final class EnvoyBenchmark implements AutoCloseable {
 
     /** The usual bootstrap, and a cluster that finds the same service by DNS. */
     private void writeConfiguration() throws IOException {
-        JsonObject bootstrap = new JsonObject(Product.output(List.of(
-                "xds",
-                "bootstrap",
-                "envoy",
-                "--endpoints=" + agent.endpoints().get(0),
-                "--listen=127.0.0.1:" + gatewayPort,
-                "--admin=127.0.0.1:" + adminPort)));
+        String endpoints = "--endpoints=" + agent.endpoints().get(0);
+        String listen = "--listen=127.0.0.1:" + gatewayPort;
+        String admin = "--admin=127.0.0.1:" + adminPort;
+        var bootstrap = new JsonObject(Product.output(List.of("xds", "bootstrap", "envoy", endpoints, listen, admin)));
         String clusters = String.format(Locale.ROOT, """
                 [{"name": "dns", "type": "STRICT_DNS", "dns_lookup_family": "V4_ONLY", "dns_refresh_rate": "%ds",
                   "typed_dns_resolver_config": {"name": "envoy.network.dns_resolver.cares", "typed_config": {

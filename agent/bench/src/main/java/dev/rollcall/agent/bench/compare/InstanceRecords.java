@@ -27,11 +27,9 @@ final class InstanceRecords {
 
     static PutRequest put(Instance.Builder builder) {
         Instance instance = builder.build();
-        return PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(InstanceRecord.instanceKey(instance.service(), instance.id())))
-                .setValue(
-                        ByteString.copyFromUtf8(InstanceRecord.encode(instance).encode()))
-                .build();
+        ByteString key = ByteString.copyFromUtf8(InstanceRecord.instanceKey(instance.service(), instance.id()));
+        var value = ByteString.copyFromUtf8(InstanceRecord.encode(instance).encode());
+        return PutRequest.newBuilder().setKey(key).setValue(value).build();
     }
 
     static void putAll(GrpcChannel writer, int count, IntFunction<Instance.Builder> instances)

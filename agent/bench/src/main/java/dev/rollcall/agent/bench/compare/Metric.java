@@ -28,8 +28,7 @@ enum Metric {
 
     /** Formats a value; NaN is a dash. */
     String format(double value) {
-        return Double.isNaN(value)
-                ? "-"
-                : String.format(Locale.ROOT, "%,." + (value >= 1_000 ? 0 : decimals) + "f", value);
+        String format = "%,." + (value >= 1_000 ? 0 : decimals) + "f";
+        return Double.isNaN(value) ? "-" : String.format(Locale.ROOT, format, value);
     }
 }

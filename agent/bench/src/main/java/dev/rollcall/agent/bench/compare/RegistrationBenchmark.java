@@ -126,13 +126,12 @@ final class RegistrationBenchmark implements Benchmark {
     }
 
     private static void awaitLine(BufferedReader events, String part) throws IOException {
-        String line = events.readLine();
-        while (line != null && !line.contains(part)) {
-            line = events.readLine();
+        for (String line = events.readLine(); line != null; line = events.readLine()) {
+            if (line.contains(part)) {
+                return;
+            }
         }
-        if (line == null) {
-            throw new IOException("the server ended the event stream");
-        }
+        throw new IOException("the server ended the event stream");
     }
 
     private static PutRequest.Builder record(String service) {

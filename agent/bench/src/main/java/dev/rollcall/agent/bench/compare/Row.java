@@ -39,9 +39,8 @@ final class Row {
     }
 
     void add(Product product, Metric metric, double value) {
-        (product.isRollcall() ? rollcall : etcd)
-                .computeIfAbsent(metric, key -> new ArrayList<>())
-                .add(value);
+        Map<Metric, List<Double>> samples = product.isRollcall() ? rollcall : etcd;
+        samples.computeIfAbsent(metric, key -> new ArrayList<>()).add(value);
     }
 
     /** Ends the row with the figures of the rounds so far. Has no effect if it is complete, or has failed before. */
@@ -96,9 +95,8 @@ final class Row {
         for (Goal goal : goals) {
             for (Figure figure : of) {
                 if (figure.metric() == goal.metric()) {
-                    outcomes.add((of.size() > 1 ? goal.metric().title + " " : "")
-                            + goal.text()
-                            + (goal.isReached(figure) ? " reached" : " short"));
+                    String title = of.size() > 1 ? goal.metric().title + " " : "";
+                    outcomes.add(title + goal.text() + (goal.isReached(figure) ? " reached" : " short"));
                 }
             }
         }

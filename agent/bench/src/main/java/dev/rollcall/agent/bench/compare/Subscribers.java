@@ -157,9 +157,8 @@ final class Subscribers implements AutoCloseable {
         }
 
         private static UnknownFieldSet.Field text(String text) {
-            return UnknownFieldSet.Field.newBuilder()
-                    .addLengthDelimited(ByteString.copyFromUtf8(text))
-                    .build();
+            ByteString bytes = ByteString.copyFromUtf8(text);
+            return UnknownFieldSet.Field.newBuilder().addLengthDelimited(bytes).build();
         }
 
         @Override

@@ -124,10 +124,8 @@ public final class KeyedRequests implements RequestGenerator {
     }
 
     private static PutRequest put(LoadOptions options, ByteString key) {
-        return PutRequest.newBuilder()
-                .setKey(key)
-                .setValue(value(options.valueSizeBytes()))
-                .build();
+        ByteString value = value(options.valueSizeBytes());
+        return PutRequest.newBuilder().setKey(key).setValue(value).build();
     }
 
     private static SplittableRandom random(LoadOptions options, int client) {

@@ -33,10 +33,9 @@ public final class WatchCall implements ResponseListener, AutoCloseable {
     public WatchCall(GrpcChannel channel, ByteString key, ByteString rangeEnd, Listener listener) {
         this.channel = channel;
         this.listener = listener;
-        byte[] request = WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd))
-                .build()
-                .toByteArray();
+        var create = WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd);
+        WatchRequest watch = WatchRequest.newBuilder().setCreateRequest(create).build();
+        byte[] request = watch.toByteArray();
         channel.eventLoop().execute(() -> {
             GrpcChannel.Stream opened = channel.open(EtcdMethod.WATCH.path(), this);
             opened.send(request);

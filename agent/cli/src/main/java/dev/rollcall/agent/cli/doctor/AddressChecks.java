@@ -134,9 +134,8 @@ final class AddressChecks {
             String id = agent == null ? "" : agent.memberId();
             if (!id.isEmpty() && !id.equals(member.id())) {
                 String other = report.name(id, "a member of another cluster");
-                findings.add(new Finding(
-                        member.label() + " advertises " + url + ", where " + other + " responds",
-                        "give each member --advertise-client-urls of its own"));
+                String problem = member.label() + " advertises " + url + ", where " + other + " responds";
+                findings.add(new Finding(problem, "give each member --advertise-client-urls of its own"));
             }
         }
         return findings;

@@ -35,9 +35,8 @@ final class AgentChecks {
         }
         List<String> down = report.labels(member -> member.started() && report.isDown(member));
         if (!down.isEmpty()) {
-            findings.add(new Finding(
-                    Diagnosis.names(down.stream()) + (down.size() == 1 ? " does" : " do") + " not respond",
-                    "follow the advice of the check 'ports'"));
+            String problem = Diagnosis.names(down.stream()) + (down.size() == 1 ? " does" : " do") + " not respond";
+            findings.add(new Finding(problem, "follow the advice of the check 'ports'"));
         }
         if (report.members().isEmpty()) {
             report.agents().forEach((name, agent) -> findings.add(withoutMembers(name, agent)));

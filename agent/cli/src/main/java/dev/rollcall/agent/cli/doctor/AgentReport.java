@@ -88,9 +88,8 @@ record AgentReport(
 
     /** Id of the member in hexadecimal; empty for a client agent, or if unknown. */
     String memberId() {
-        return metrics.byLabel("etcd_server_id", "server_id").keySet().stream()
-                .findFirst()
-                .orElse("");
+        var ids = metrics.byLabel("etcd_server_id", "server_id");
+        return ids.keySet().stream().findFirst().orElse("");
     }
 
     /**

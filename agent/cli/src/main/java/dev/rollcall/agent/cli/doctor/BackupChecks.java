@@ -34,14 +34,12 @@ final class BackupChecks {
                     ? report.time().getEpochSecond() - metrics.value("process_start_time_seconds")
                     : age - metrics.value("rollcall_backup_interval_seconds");
             if (metrics.value("rollcall_backup_failures") > 0) {
-                findings.add(
-                        new Finding(
-                                state + ", and its last attempt has failed",
-                                "see the lines with 'backup:' in its log: it needs write permission and free space in its --backup-dir"));
+                String action =
+                        "see the lines with 'backup:' in its log: it needs write permission and free space in its --backup-dir";
+                findings.add(new Finding(state + ", and its last attempt has failed", action));
             } else if (waitedSeconds > GRACE_SECONDS) {
-                findings.add(new Finding(
-                        state + ", and the next one is overdue",
-                        "check that it follows a leader, and that the disk of its --backup-dir responds"));
+                String action = "check that it follows a leader, and that the disk of its --backup-dir responds";
+                findings.add(new Finding(state + ", and the next one is overdue", action));
             }
         }
         return newest == null

@@ -60,9 +60,8 @@ final class CertificateChecks {
         Instant begin = certificate.getNotBefore().toInstant();
         Instant end = certificate.getNotAfter().toInstant();
         if (begin.isAfter(now)) {
-            return new Problem(
-                    "not valid before " + begin.truncatedTo(ChronoUnit.SECONDS),
-                    "check the clock of this machine and of the one that issued it");
+            String action = "check the clock of this machine and of the one that issued it";
+            return new Problem("not valid before " + begin.truncatedTo(ChronoUnit.SECONDS), action);
         }
         Duration left = Duration.between(now, end);
         boolean soon = left.compareTo(WARNING) < 0

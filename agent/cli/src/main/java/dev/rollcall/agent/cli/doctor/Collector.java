@@ -275,9 +275,8 @@ final class Collector {
     /** Returns the services that an agent could not register. Each problem lacks its subject. */
     private static List<CheckOutcome.Finding> refusals(HttpResult response) {
         if (response.status() == 401) {
-            return List.of(new CheckOutcome.Finding(
-                    "shows its services to users only, so they were not examined",
-                    "give a valid --user, --token or --cert"));
+            String problem = "shows its services to users only, so they were not examined";
+            return List.of(new CheckOutcome.Finding(problem, "give a valid --user, --token or --cert"));
         }
         JsonReader agent = response.json();
         return Stream.concat(agent.children("services").stream(), agent.children("refusals").stream())

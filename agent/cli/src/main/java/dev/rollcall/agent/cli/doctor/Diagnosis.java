@@ -54,9 +54,8 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
 
     static List<CheckOutcome> checks(ClusterReport report) {
         CheckOutcome agents = AgentChecks.agents(report);
-        if (report.agents().isEmpty()
-                || (report.members().isEmpty()
-                        && report.agents().values().stream().noneMatch(AgentReport::isRollcall))) {
+        boolean foreign = report.agents().values().stream().noneMatch(AgentReport::isRollcall);
+        if (report.agents().isEmpty() || (report.members().isEmpty() && foreign)) {
             return List.of(agents);
         }
         List<CheckOutcome> all = new ArrayList<>(List.of(agents));

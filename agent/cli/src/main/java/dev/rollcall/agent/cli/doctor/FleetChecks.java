@@ -53,11 +53,9 @@ public final class FleetChecks {
             String problem = each.stream().limit(MAX_NAMES).collect(Collectors.joining("; "));
             findings.add(new Finding(problem, "finish the upgrade: 'rollcall agents' lists all versions"));
         }
-        return CheckOutcome.of(
-                "fleet",
-                alive.size() + (alive.size() == 1 ? " agent, " : " agents, ") + clients + " of them client agents"
-                        + (vanished.isEmpty() ? "" : "; " + vanished.size() + " more vanished: " + ids(vanished)),
-                findings);
+        String count = alive.size() + (alive.size() == 1 ? " agent, " : " agents, ");
+        String gone = vanished.isEmpty() ? "" : "; " + vanished.size() + " more vanished: " + ids(vanished);
+        return CheckOutcome.of("fleet", count + clients + " of them client agents" + gone, findings);
     }
 
     /** Compares with the name of the cluster, or else with its voters. On etcd, the agents have only each other. */

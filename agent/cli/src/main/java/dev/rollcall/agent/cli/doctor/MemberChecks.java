@@ -56,16 +56,14 @@ final class MemberChecks {
         List<String> down = report.labels(member -> member.voter() && report.isDown(member));
         if (!down.isEmpty()) {
             long running = voters - down.size();
-            findings.add(new Finding(
-                    running + " of " + voters + (running == 1 ? " voters responds: " : " voters respond: ")
-                            + margin(running - voters / 2),
-                    "bring back or replace " + Diagnosis.names(down.stream())
-                            + ", and stop no other voter until then"));
+            String count = running + " of " + voters + (running == 1 ? " voters responds: " : " voters respond: ");
+            String action =
+                    "bring back or replace " + Diagnosis.names(down.stream()) + ", and stop no other voter until then";
+            findings.add(new Finding(count + margin(running - voters / 2), action));
         }
         if (voters % 2 == 0) {
-            findings.add(new Finding(
-                    voters + " voters tolerate no more failures than " + (voters - 1),
-                    "add one with 'rollcall member add', or remove one with 'rollcall member remove'"));
+            String action = "add one with 'rollcall member add', or remove one with 'rollcall member remove'";
+            findings.add(new Finding(voters + " voters tolerate no more failures than " + (voters - 1), action));
         }
         String others = learners == 0 ? "" : ", and " + learners + (learners == 1 ? " learner" : " learners");
         return CheckOutcome.of("voters", voters + others, findings);
@@ -91,9 +89,8 @@ final class MemberChecks {
         for (ListedMember member : responding) {
             long behind = newest - member.applied();
             if (behind > MAX_LAG) {
-                findings.add(new Finding(
-                        member.label() + " is " + behind + " entries behind",
-                        "wait if the number falls; otherwise check its disk, its processor and its network"));
+                String action = "wait if the number falls; otherwise check its disk, its processor and its network";
+                findings.add(new Finding(member.label() + " is " + behind + " entries behind", action));
             }
         }
         findings.addAll(DataComparison.differences(report));

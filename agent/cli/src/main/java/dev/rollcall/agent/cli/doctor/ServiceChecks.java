@@ -36,9 +36,8 @@ final class ServiceChecks {
         for (JsonReader service : report.services()) {
             String name = RegisteredNames.ofSummary(service);
             if (service.has("rulesProblem")) {
-                findings.add(new Finding(
-                        "the rules of " + name + " are ignored: " + service.text("rulesProblem"),
-                        "set its split again, or run 'rollcall split " + name + " --reset'"));
+                String problem = "the rules of " + name + " are ignored: " + service.text("rulesProblem");
+                findings.add(new Finding(problem, "set its split again, or run 'rollcall split " + name + " --reset'"));
             }
             if (service.has("suspects")) {
                 findings.add(new Finding(
@@ -63,9 +62,9 @@ final class ServiceChecks {
         report.agents().forEach((name, agent) -> {
             double omitted = agent.metrics().value("rollcall_table_omitted_instances");
             if (omitted > 0) {
-                findings.add(new Finding(
-                        name + " leaves " + (long) omitted + " instances out of its lists",
-                        "give it more memory (-Xmx), or deregister instances or shorten their tags and metadata"));
+                String action =
+                        "give it more memory (-Xmx), or deregister instances or shorten their tags and metadata";
+                findings.add(new Finding(name + " leaves " + (long) omitted + " instances out of its lists", action));
             }
             if (agent.metrics().value("rollcall_reload_failed") > 0) {
                 findings.add(new Finding(
@@ -109,9 +108,8 @@ final class ServiceChecks {
         if (instances == 0) {
             return "";
         }
-        return instances == 1
-                ? "; 1 instance fails" + example(services.get(0), ": ")
-                : "; " + instances + " instances fail" + example(services.get(0), ", such as ");
+        String count = instances == 1 ? "; 1 instance fails" : "; " + instances + " instances fail";
+        return count + example(services.get(0), instances == 1 ? ": " : ", such as ");
     }
 
     /** Names an unhealthy instance of a service and its reason, after a separator; empty if none is known. */

@@ -88,10 +88,9 @@ public record UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowD
             instances = instancesOfRun(agent);
         }
         if (instances.size() < agent.number("instances")) {
-            return List.of(new Finding(
-                    id + " has registered " + instances.size() + " of its " + agent.number("instances")
-                            + " instances since its start",
-                    "wait; if it lasts, run 'rollcall doctor' on its host"));
+            String problem = id + " has registered " + instances.size() + " of its " + agent.number("instances")
+                    + " instances since its start";
+            return List.of(new Finding(problem, "wait; if it lasts, run 'rollcall doctor' on its host"));
         }
         return withoutTraffic(id, instances);
     }

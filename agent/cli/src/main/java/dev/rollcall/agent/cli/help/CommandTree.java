@@ -75,9 +75,8 @@ public final class CommandTree {
         if (value.matches("[\\w.]+(\\|[\\w.]+)+") && !value.matches("[A-Z|]+")) {
             spec.completionCandidates(List.of(value.split("\\|", -1)));
         }
-        return spec.paramLabel(value)
-                .type(option.repeated() ? String[].class : String.class)
-                .build();
+        Class<?> type = option.repeated() ? String[].class : String.class;
+        return spec.paramLabel(value).type(type).build();
     }
 
     /** Returns the last command that the words name, and the root if they name none. */

@@ -48,10 +48,8 @@ public final class CompletionCommand implements Runnable {
             for (OptionSpec option : CommandTree.options(command)) {
                 if (CommandTree.isPath(option)) {
                     command.remove(option);
-                    command.addOption(OptionSpec.builder(option.names())
-                            .paramLabel(option.paramLabel())
-                            .type(File.class)
-                            .build());
+                    var copy = OptionSpec.builder(option.names()).paramLabel(option.paramLabel());
+                    command.addOption(copy.type(File.class).build());
                 }
             }
         }

@@ -66,9 +66,8 @@ public final class ManPage {
         List<OptionSpec> options = new ArrayList<>(CommandTree.options(command));
         options.sort(Comparator.comparing(ManPage::isCommon));
         for (OptionSpec option : options) {
-            String value = option.arity().max() == 0
-                    ? ""
-                    : option.arity().min() == 0 ? "[=" + option.paramLabel() + "]" : " " + option.paramLabel();
+            String label = option.arity().min() == 0 ? "[=" + option.paramLabel() + "]" : " " + option.paramLabel();
+            String value = option.arity().max() == 0 ? "" : label;
             item(String.join(", ", option.names()) + value, CommandTree.text(option.description()));
         }
     }

@@ -60,8 +60,6 @@ public final class Overview {
     }
 
     private static String line(String task, List<String> commands) {
-        return commands.isEmpty()
-                ? ""
-                : String.format(Locale.ROOT, "  %-20s", task) + String.join(", ", commands) + "\n";
+        return commands.isEmpty() ? "" : String.format(Locale.ROOT, "  %-20s%s\n", task, String.join(", ", commands));
     }
 }

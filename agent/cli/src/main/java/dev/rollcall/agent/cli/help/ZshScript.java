@@ -69,11 +69,8 @@ final class ZshScript {
     private static String option(OptionSpec option, String name) {
         String meaning = CommandTree.text(option.description()).replaceAll("[\\[\\]\\\\]", "\\\\$0");
         boolean needsValue = option.arity().min() > 0;
-        return (option.isMultiValue() ? "*" : "")
-                + name
-                + (needsValue ? "=" : "")
-                + "[" + meaning + "]"
-                + (needsValue ? value(option) : "");
+        String head = (option.isMultiValue() ? "*" : "") + name + (needsValue ? "=" : "");
+        return head + "[" + meaning + "]" + (needsValue ? value(option) : "");
     }
 
     private static String value(ArgSpec argument) {

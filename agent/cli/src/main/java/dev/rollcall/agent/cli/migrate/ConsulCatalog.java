@@ -80,13 +80,12 @@ final class ConsulCatalog {
         /** What clients see of a service. */
         List<Object> summary(JsonReader service) {
             String address = service.text("Address");
+            Stream<String> tags = service.texts("Tags").stream().filter(tag -> !"".equals(tag));
             return List.of(
                     service.text("Service"),
                     address.isEmpty() ? fields.text("Address") : address,
                     service.number("Port"),
-                    service.texts("Tags").stream()
-                            .filter(tag -> !"".equals(tag))
-                            .collect(Collectors.toSet()),
+                    tags.collect(Collectors.toSet()),
                     service.object("Meta"),
                     service.object("Weights"));
         }
@@ -181,11 +180,10 @@ final class ConsulCatalog {
         }
         report.add(kind, name, outcome, reason);
         for (JsonReader check : outcome == Outcome.REFUSED ? List.<JsonReader>of() : checks) {
-            report.note(
-                    isRun(check)
-                            ? "checks that a voter runs, so that each voter has to reach their targets"
-                            : "checks that keep their status until a client registers them again",
-                    name + "/" + check.text("CheckID"));
+            String what = isRun(check)
+                    ? "checks that a voter runs, so that each voter has to reach their targets"
+                    : "checks that keep their status until a client registers them again";
+            report.note(what, name + "/" + check.text("CheckID"));
         }
         return outcome;
     }
@@ -219,9 +217,8 @@ final class ConsulCatalog {
 
     private static JsonObject only(JsonReader all, List<String> fields) {
         JsonObject selected = new JsonObject();
-        fields.stream()
-                .filter(all::has)
-                .forEach(field -> selected.put(field, all.source().getValue(field)));
+        JsonObject source = all.source();
+        fields.stream().filter(all::has).forEach(field -> selected.put(field, source.getValue(field)));
         return selected;
     }
 }

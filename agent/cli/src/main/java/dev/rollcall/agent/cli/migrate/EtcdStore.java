@@ -109,11 +109,9 @@ public final class EtcdStore implements AuthChanges {
     /** Returns null for a lease that has ended. */
     @Nullable
     LeaseTimeToLiveResponse lease(long id) {
-        LeaseTimeToLiveResponse lease = callUnless(
-                EtcdError.LEASE_NOT_FOUND::matches,
-                EtcdMethod.LEASE_TIME_TO_LIVE,
-                LeaseTimeToLiveRequest.newBuilder().setID(id).build(),
-                LeaseTimeToLiveResponse.parser());
+        var request = LeaseTimeToLiveRequest.newBuilder().setID(id).build();
+        Predicate<EtcdException> ended = EtcdError.LEASE_NOT_FOUND::matches;
+        var lease = callUnless(ended, EtcdMethod.LEASE_TIME_TO_LIVE, request, LeaseTimeToLiveResponse.parser());
         return lease == null || lease.getTTL() < 0 ? null : lease;
     }
 

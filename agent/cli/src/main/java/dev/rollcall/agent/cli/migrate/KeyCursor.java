@@ -40,11 +40,9 @@ final class KeyCursor {
     KeyValue next() {
         while (!page.hasNext() && more) {
             long limit = request.getLimit();
+            RangeRequest get = request.build();
             RangeResponse response = store.callUnless(
-                    error -> limit > 1 && RangeScan.isTooLarge(error),
-                    EtcdMethod.RANGE,
-                    request.build(),
-                    RangeResponse.parser());
+                    error -> limit > 1 && RangeScan.isTooLarge(error), EtcdMethod.RANGE, get, RangeResponse.parser());
             if (response == null) {
                 request.setLimit(Math.max(1, limit / 8));
                 continue;

@@ -129,9 +129,8 @@ public final class OutputFile {
             return "its directory does not exist";
         }
         String reason = e instanceof FileSystemException failed ? failed.getReason() : e.getMessage();
-        return e instanceof AccessDeniedException
-                ? "permission denied"
-                : reason == null ? e.getClass().getSimpleName() : reason;
+        String text = reason == null ? e.getClass().getSimpleName() : reason;
+        return e instanceof AccessDeniedException ? "permission denied" : text;
     }
 
     /** Runs the command if it has not succeeded since the last write. Messages omit its text, which can have a secret. */
