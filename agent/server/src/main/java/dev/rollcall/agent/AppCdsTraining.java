@@ -144,16 +144,10 @@ public final class AppCdsTraining {
 
     private static void client(List<String> voterFlags, Path directory, int voterPort, int port, int dnsPort)
             throws Exception {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-Xmx64m",
-                "-cp",
-                System.getProperty("java.class.path"),
-                AppCdsTraining.class.getName(),
-                STORE,
-                "agent"));
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        String classPath = System.getProperty("java.class.path");
+        List<String> command = new ArrayList<>(List.of(java, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx64m"));
+        command.addAll(List.of("-cp", classPath, AppCdsTraining.class.getName(), STORE, "agent"));
         command.addAll(voterFlags);
         Process store = new ProcessBuilder(command)
                 .redirectErrorStream(true)
@@ -323,13 +317,10 @@ public final class AppCdsTraining {
     private static void encrypt(TlsSettings.Files files, int port) throws Exception {
         TlsCredentials credentials = TlsCredentials.of(
                 "training", new TlsSettings(files, TlsSettings.Verification.OF_SERVERS, TlsSettings.Protocols.DEFAULT));
+        ConnectOptions server = new ConnectOptions().setHost("127.0.0.1").setPort(port);
         Vertx.vertx()
                 .createNetClient(new NetClientOptions().setSslEngineOptions(new FullHandshakes()))
-                .connect(new ConnectOptions()
-                        .setHost("127.0.0.1")
-                        .setPort(port)
-                        .setSsl(true)
-                        .setSslOptions(credentials.clientOptions()))
+                .connect(server.setSsl(true).setSslOptions(credentials.clientOptions()))
                 .await(READY_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
     }
 

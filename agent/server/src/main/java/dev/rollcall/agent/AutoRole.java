@@ -273,11 +273,10 @@ final class AutoRole implements AgentRole {
     }
 
     private void setFilesAside() {
+        var dataDir = config.storage().dataDir();
         missingVote.removed();
-        DataDirectory.setAside(config.storage().dataDir());
-        log.info(
-                "the files of the removed member are in {}/removed and can be deleted",
-                config.storage().dataDir());
+        DataDirectory.setAside(dataDir);
+        log.info("the files of the removed member are in {}/removed and can be deleted", dataDir);
     }
 
     /** Keeps the offer of this agent up to date, and accepts when the leader has added it. */
@@ -352,9 +351,8 @@ final class AutoRole implements AgentRole {
         }
         String host = hostAddress;
         int port = listen.isEmpty() ? DEFAULT_PEER_PORT : listen.get(0).port();
-        return host == null
-                ? List.of()
-                : List.of(new HttpUrl(host, port, config.tls().peers() != null));
+        boolean tls = config.tls().peers() != null;
+        return host == null ? List.of() : List.of(new HttpUrl(host, port, tls));
     }
 
     private String zone() {

@@ -160,10 +160,7 @@ final class ClientPorts {
 
     /** Closes the listeners and all their connections. */
     synchronized Future<Void> close() {
-        return Future.join(ports.values().stream()
-                        .filter(Future::succeeded)
-                        .map(port -> port.result().close())
-                        .toList())
-                .mapEmpty();
+        var open = ports.values().stream().filter(Future::succeeded).map(Future::result);
+        return Future.join(open.map(GrpcServer::close).toList()).mapEmpty();
     }
 }

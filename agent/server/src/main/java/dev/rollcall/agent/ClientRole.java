@@ -79,7 +79,7 @@ record ClientRole(
 
     @Override
     public void followAddress(Consumer<@Nullable String> listener) {
-        new UpstreamAddress(vertx, connection, members::members, listener).start();
+        new UpstreamAddress(vertx, connection, members, listener).start();
     }
 
     @Override

@@ -97,9 +97,8 @@ record LimitMetrics(Metrics metrics) {
     void capacity(EndpointTable table, RegistryCapacity capacity, BooleanSupplier voter) {
         metrics.gauge("rollcall_registry_instances", () -> voter.getAsBoolean() ? table.ordinaryInstances() : 0)
                 .help("Instances that count towards the capacity of this voter; 0 on a client agent.");
-        metrics.gauge(
-                        "rollcall_registry_capacity_instances",
-                        () -> voter.getAsBoolean() ? RegistryCapacity.of(table) : 0)
+        DoubleSupplier fitting = () -> voter.getAsBoolean() ? RegistryCapacity.of(table) : 0;
+        metrics.gauge("rollcall_registry_capacity_instances", fitting)
                 .help("Instances of the present size that the memory of this voter holds; 0 on a client agent.");
         metrics.counter("rollcall_registry_refused_total", capacity::refused)
                 .help("Attempts to register beyond that capacity.");

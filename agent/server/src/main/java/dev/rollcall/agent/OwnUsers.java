@@ -39,11 +39,9 @@ record OwnUsers(
         AgentUsers users = new AgentUsers(
                 state, user == null ? TokenFormats.VOTER_USER : user.user(), observed, reader, role.backend());
         EitherUser lookups = reader == null ? null : new EitherUser(observed, reader);
-        KvRoutes.Stores consul = new KvRoutes.Stores(
-                role.backend(),
-                AgentRole.as(config.reader() == null ? user : config.reader(), role.backend()),
-                reader != null,
-                reader == null ? List.of(agent) : List.of(agent, reader));
+        Backend anonymous = AgentRole.as(config.reader() == null ? user : config.reader(), role.backend());
+        List<Backend> own = reader == null ? List.of(agent) : List.of(agent, reader);
+        KvRoutes.Stores consul = new KvRoutes.Stores(role.backend(), anonymous, reader != null, own);
         return new OwnUsers(
                 users, lookups, () -> token(lookups == null || lookups.usesFirst() ? agent : reader), consul);
     }

@@ -35,16 +35,8 @@ final class SnapshotFiles {
     /** Flags that need no value. */
     private static final Set<String> SWITCHES = Set.of(MARK_COMPACTED, REPLACE, SKIP_HASH);
 
-    private static final Set<String> RESTORE_FLAGS = Set.of(
-            "name",
-            "data-dir",
-            "initial-cluster",
-            "initial-advertise-peer-urls",
-            "initial-cluster-token",
-            BUMP,
-            MARK_COMPACTED,
-            REPLACE,
-            SKIP_HASH);
+    private static final Set<String> RESTORE_FLAGS =
+            Set.of("name", "data-dir", "initial-cluster", "initial-advertise-peer-urls", "initial-cluster-token", BUMP);
     private static final Set<String> STATUS_FLAGS = Set.of("w", "write-out");
 
     static final String STATUS_HELP = """
@@ -80,7 +72,7 @@ final class SnapshotFiles {
 
     /** The file that a command works on, and the values of its flags by name. */
     private record Arguments(Path file, Map<String, String> flags) {
-        static Arguments parse(List<String> words, Set<String> known) throws ConfigException {
+        static Arguments parse(List<String> words, Set<String> valued, Set<String> switches) throws ConfigException {
             String file = null;
             Map<String, String> flags = new LinkedHashMap<>();
             boolean options = true;
@@ -100,10 +92,10 @@ final class SnapshotFiles {
                 }
                 int equals = word.indexOf('=');
                 String name = (equals < 0 ? word : word.substring(0, equals)).replaceFirst("^--?", "");
-                if (!known.contains(name)) {
+                if (!valued.contains(name) && !switches.contains(name)) {
                     throw new ConfigException("unknown option '" + word + "'");
                 }
-                if (equals < 0 && SWITCHES.contains(name)) {
+                if (equals < 0 && switches.contains(name)) {
                     flags.put(name, "true");
                     continue;
                 }
@@ -189,7 +181,7 @@ final class SnapshotFiles {
 
     private static String status(List<String> words, Progress progress, PrintStream err)
             throws ConfigException, IOException {
-        Arguments arguments = Arguments.parse(words, STATUS_FLAGS);
+        Arguments arguments = Arguments.parse(words, STATUS_FLAGS, Set.of());
         @Nullable String format = null;
         for (String value : arguments.flags().values()) {
             format = value.toLowerCase(Locale.ROOT);
@@ -242,7 +234,7 @@ final class SnapshotFiles {
 
     private static String restore(List<String> words, Progress progress, PrintStream err)
             throws ConfigException, IOException {
-        Arguments arguments = Arguments.parse(words, RESTORE_FLAGS);
+        Arguments arguments = Arguments.parse(words, RESTORE_FLAGS, SWITCHES);
         long bump = arguments.takeBump();
         boolean replace = arguments.takeSwitch(REPLACE);
         boolean checkHash = !arguments.takeSwitch(SKIP_HASH);

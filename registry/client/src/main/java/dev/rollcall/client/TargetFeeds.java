@@ -40,9 +40,8 @@ final class TargetFeeds {
     TargetFeeds(RollcallBuilder options, Executor workers) {
         Duration firstList = options.firstListTimeout;
         Duration timeout = options.agents.size() > 1 ? FAILOVER_TIMEOUT : firstList.plus(FAILOVER_TIMEOUT);
-        EndpointCache cache = options.cacheDirectory == null
-                ? null
-                : new EndpointCache(options.cacheDirectory, options.cacheMaxAge, options.log);
+        var directory = options.cacheDirectory;
+        EndpointCache cache = directory == null ? null : new EndpointCache(directory, options.cacheMaxAge, options.log);
         this.maxTargets = options.maxTargets;
         this.workers = workers;
         this.sources = options.agents.stream()

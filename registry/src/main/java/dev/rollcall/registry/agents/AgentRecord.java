@@ -137,6 +137,7 @@ public record AgentRecord(
 
     /** Returns the record with other values of what a reader decides, and without its uses and its node. */
     public AgentRecord shown(String newRole, List<String> readable) {
+        Predicate<String> isReadable = name -> readable.contains(name.substring(0, name.indexOf('/')));
         return new AgentRecord(
                 id,
                 address,
@@ -150,9 +151,7 @@ public record AgentRecord(
                 usesMore,
                 vanished,
                 NodeState.NONE,
-                conflicts.stream()
-                        .filter(name -> readable.contains(name.substring(0, name.indexOf('/'))))
-                        .toList(),
+                conflicts.stream().filter(isReadable).toList(),
                 datacenter);
     }
 }

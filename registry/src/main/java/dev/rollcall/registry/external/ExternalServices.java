@@ -222,9 +222,8 @@ public class ExternalServices {
     /** Reads all definitions only if a limit is near. */
     private Future<Void> requireRoom(ExternalService added) {
         Future<Long> limit = store.find(LIMIT_KEY)
-                .map(found -> found.isEmpty()
-                        ? Long.MAX_VALUE
-                        : Math.max(0, Long.parseLong(found.get().value())))
+                .map(found -> found.map(Pair::value).map(Long::parseLong).orElse(Long.MAX_VALUE))
+                .map(bytes -> Math.max(0, bytes))
                 .otherwise(Long.MAX_VALUE);
         return count(ExternalService.PREFIX)
                 .compose(keys -> limit.compose(maxBytes -> keys < ExternalService.MAX && maxBytes == Long.MAX_VALUE

@@ -53,26 +53,24 @@ final class InstanceTracker {
             String overrideReason) {
         static Known of(Pair pair, Instance instance) {
             InstanceDetails details = instance.details();
-            return new Known(
-                    new InstanceChange(
-                            pair.modRevision(),
-                            instance.service(),
-                            instance.id(),
-                            instance.hostPort(),
-                            EventType.REGISTERED,
-                            instance.status(),
-                            instance.agent().id(),
-                            details.reason(),
-                            details.users().registration(),
-                            details.attributes().name(),
-                            details.attributes().id()),
-                    pair.createRevision(),
-                    pair.lease(),
-                    instance.agent().epoch(),
-                    Objects.hash(
-                            instance.zone(), instance.weight(), instance.tags(), instance.meta(), instance.ports()),
-                    details.users().drain(),
-                    overrideReason(details.override()));
+            InstanceChange state = new InstanceChange(
+                    pair.modRevision(),
+                    instance.service(),
+                    instance.id(),
+                    instance.hostPort(),
+                    EventType.REGISTERED,
+                    instance.status(),
+                    instance.agent().id(),
+                    details.reason(),
+                    details.users().registration(),
+                    details.attributes().name(),
+                    details.attributes().id());
+            long epoch = instance.agent().epoch();
+            int hash = Objects.hash(
+                    instance.zone(), instance.weight(), instance.tags(), instance.meta(), instance.ports());
+            String drainUser = details.users().drain();
+            String reason = overrideReason(details.override());
+            return new Known(state, pair.createRevision(), pair.lease(), epoch, hash, drainUser, reason);
         }
 
         /** Returns why weight or tags were last set; empty if there is no reason. */

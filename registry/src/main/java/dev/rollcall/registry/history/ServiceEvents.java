@@ -100,9 +100,8 @@ final class ServiceEvents {
         if (link == null) {
             return "removed";
         }
-        return link.phase() == LinkState.Phase.CONNECTING
-                ? "added"
-                : link.phase().text();
+        LinkState.Phase phase = link.phase();
+        return phase == LinkState.Phase.CONNECTING ? "added" : phase.text();
     }
 
     /** Returns no fields for a value that another program has written. */

@@ -41,11 +41,9 @@ record ImportState(String identity, long expireAfterMs, long goneSinceMs, Map<St
         try {
             JsonReader json =
                     new JsonReader(JsonReader.parseObject("it", value.length() > MAX_CHARACTERS ? "{}" : value));
-            return new ImportState(
-                    json.text("identity"),
-                    json.number("expireAfterMs", NONE.expireAfterMs, 1, MAX_MS),
-                    json.number("goneSinceMs", 0, 0, MAX_MS),
-                    json.textMap("notes"));
+            long expireAfterMs = json.number("expireAfterMs", NONE.expireAfterMs, 1, MAX_MS);
+            long goneSinceMs = json.number("goneSinceMs", 0, 0, MAX_MS);
+            return new ImportState(json.text("identity"), expireAfterMs, goneSinceMs, json.textMap("notes"));
         } catch (InvalidServiceException invalid) {
             return NONE;
         }

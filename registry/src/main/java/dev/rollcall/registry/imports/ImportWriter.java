@@ -57,11 +57,9 @@ record ImportWriter(EventLoopExecutor loop, KeyValue store, String source, List<
                 return Stream.of(new Delete(key()), new Delete(endpoint));
             }
             String target = InstanceRecord.encodeEndpoint(instance).encode();
-            return Stream.of(
-                    new Put(key(), InstanceRecord.encode(instance).encode(), 0),
-                    instance.isEndpoint() && instance.port() != 0
-                            ? new Put(endpoint, target, 0)
-                            : new Delete(endpoint));
+            Put record = new Put(key(), InstanceRecord.encode(instance).encode(), 0);
+            boolean listed = instance.isEndpoint() && instance.port() != 0;
+            return Stream.of(record, listed ? new Put(endpoint, target, 0) : new Delete(endpoint));
         }
     }
 

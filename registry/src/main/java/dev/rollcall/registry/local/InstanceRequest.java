@@ -40,12 +40,10 @@ record InstanceRequest(
         try {
             JsonReader json =
                     new JsonReader(new JsonObject(record)).child(FIELD).require("id", "publicKey");
-            return new InstanceRequest(
-                    json.text("id"),
-                    OverrideChange.decode(json),
-                    json.text("publicKey"),
-                    json.textOrNull("reply"),
-                    json.longNumber("drainDelayMs"));
+            String id = json.text("id");
+            OverrideChange change = OverrideChange.decode(json);
+            String key = json.text("publicKey");
+            return new InstanceRequest(id, change, key, json.textOrNull("reply"), json.longNumber("drainDelayMs"));
         } catch (DecodeException | InvalidServiceException malformed) {
             return null;
         }

@@ -25,8 +25,7 @@ record SavedNode(List<CheckDefinition> checks, Map<String, ReportedStatus> repor
 
     static SavedNode decode(JsonReader json) {
         List<CheckDefinition> checks = json.require("definitions").objects("definitions", DefinitionJson::decodeCheck);
-        return new SavedNode(
-                new NodeSettings("", Map.of(), checks).checks(),
-                SavedInstance.decode(json).checks());
+        List<CheckDefinition> valid = new NodeSettings("", Map.of(), checks).checks();
+        return new SavedNode(valid, SavedInstance.decode(json).checks());
     }
 }

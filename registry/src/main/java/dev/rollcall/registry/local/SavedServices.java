@@ -68,12 +68,11 @@ record SavedServices(
         }
 
         static Change decode(JsonReader json) {
-            return new Change(
-                    json.require("key").text("key"),
-                    json.has("service") || json.isNull("service"),
-                    json.has("service") ? DefinitionJson.decode(json.object("service")) : null,
-                    json.textOrNull("maintenance"),
-                    json.has("instance") ? SavedInstance.decode(json.child("instance")) : null);
+            String key = json.require("key").text("key");
+            ServiceDefinition service = json.has("service") ? DefinitionJson.decode(json.object("service")) : null;
+            String maintenance = json.textOrNull("maintenance");
+            SavedInstance instance = json.has("instance") ? SavedInstance.decode(json.child("instance")) : null;
+            return new Change(key, service != null || json.isNull("service"), service, maintenance, instance);
         }
     }
 

@@ -45,9 +45,8 @@ public final class Backups {
         thread.setDaemon(true);
         metrics.gauge("rollcall_backup_age_seconds", this::ageSeconds)
                 .help("Age of the last good backup of this member; infinite if there is none.");
-        metrics.gauge(
-                        "rollcall_backup_interval_seconds",
-                        () -> config.interval().toMillis() / 1e3)
+        double intervalSeconds = config.interval().toMillis() / 1e3;
+        metrics.gauge("rollcall_backup_interval_seconds", () -> intervalSeconds)
                 .help("Configured time between two backups.");
         metrics.gauge("rollcall_backup_failures", failures::get)
                 .help("Attempts that have failed since the last good backup.");
@@ -108,11 +107,8 @@ public final class Backups {
             long retryMs =
                     Math.min(FIRST_RETRY_MS << doublings, config.interval().toMillis());
             if (!stopped) {
-                log.warn(
-                        "backup: cannot save to {}: {}; earlier backups stay, next attempt in {} s",
-                        config.directory(),
-                        reason(e),
-                        retryMs / 1_000);
+                String text = "backup: cannot save to {}: {}; earlier backups stay, next attempt in {} s";
+                log.warn(text, config.directory(), reason(e), retryMs / 1_000);
             }
             return retryMs;
         }

@@ -13,7 +13,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +36,7 @@ public final class UpstreamAddress {
 
     private final Vertx vertx;
     private final Upstream upstream;
-    private final Supplier<Future<List<Member>>> members;
+    private final MemberDiscovery discovery;
     private final Consumer<@Nullable String> listener;
     private @Nullable String lastAddress;
     private boolean hasMemberList;
@@ -47,17 +46,14 @@ public final class UpstreamAddress {
     /**
      * Creates a monitor.
      *
-     * @param members returns the member list
+     * @param discovery provides the member list
      * @param listener called when the address becomes known and whenever it changes; null when it is lost
      */
     public UpstreamAddress(
-            Vertx vertx,
-            Upstream upstream,
-            Supplier<Future<List<Member>>> members,
-            Consumer<@Nullable String> listener) {
+            Vertx vertx, Upstream upstream, MemberDiscovery discovery, Consumer<@Nullable String> listener) {
         this.vertx = vertx;
         this.upstream = upstream;
-        this.members = members;
+        this.discovery = discovery;
         this.listener = listener;
     }
 
@@ -90,7 +86,8 @@ public final class UpstreamAddress {
         if (hasMemberList && System.nanoTime() - memberListNanos < MEMBER_LIST_INTERVAL_NANOS) {
             return Future.succeededFuture();
         }
-        return members.get()
+        return discovery
+                .members()
                 .map(UpstreamAddress::hosts)
                 .compose(hosts -> vertx.executeBlocking(() -> addressFor(hosts, loopback)))
                 .onSuccess(found -> {

@@ -71,9 +71,8 @@ final class RepeatLimit {
         Budget statement = statements.computeIfAbsent(
                 event.getLoggerName() + ' ' + pattern,
                 key -> new Budget(STATEMENT_BURST, STATEMENT_INTERVAL_NANOS, nowNanos));
-        Budget text = texts.computeIfAbsent(
-                event.getLoggerName() + ' ' + event.getFormattedMessage(),
-                key -> new Budget(TEXT_BURST, TEXT_INTERVAL_NANOS, nowNanos));
+        String line = event.getLoggerName() + ' ' + event.getFormattedMessage();
+        Budget text = texts.computeIfAbsent(line, key -> new Budget(TEXT_BURST, TEXT_INTERVAL_NANOS, nowNanos));
         if (!statement.allows(nowNanos) || !text.allows(nowNanos)) {
             statement.suppressed++;
             suppressed++;

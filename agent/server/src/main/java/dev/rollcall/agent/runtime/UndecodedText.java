@@ -20,9 +20,8 @@ public final class UndecodedText {
     /** An error message for the first one; null if there is none. */
     public static @Nullable String find(List<String> args, Map<String, String> environment) {
         // The launcher itself passes the words after -- to the program of rollcall run.
-        int own = System.getProperty("rollcall.program") != null && args.contains("--")
-                ? args.indexOf("--")
-                : args.size();
+        boolean hasProgram = System.getProperty("rollcall.program") != null && args.contains("--");
+        int own = hasProgram ? args.indexOf("--") : args.size();
         for (int i = 0; i < own; i++) {
             if (isDamaged(args.get(i), "cmdline", "")) {
                 return "argument " + (i + 1) + reason();

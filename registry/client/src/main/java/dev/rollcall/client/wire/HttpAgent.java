@@ -72,9 +72,8 @@ public final class HttpAgent implements EventStream.Source {
         try {
             Authority agent =
                     Authority.parse(text.trim().replaceAll("^https?://|/$", "").trim());
-            int port = agent.port() == Authority.NO_PORT
-                    ? DEFAULT_PORT
-                    : agent.requirePort().port();
+            boolean bare = agent.port() == Authority.NO_PORT;
+            int port = bare ? DEFAULT_PORT : agent.requirePort().port();
             return new Authority(HostNames.require("host", agent.host()), port);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("invalid agent address, expected host:port: " + text, e);

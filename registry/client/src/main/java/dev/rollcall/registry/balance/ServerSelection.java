@@ -102,9 +102,8 @@ public final class ServerSelection {
         boolean allEjected = healths.stream().allMatch(ServerHealth::isEjected);
         long[] weights = new long[servers.size()];
         for (int i = 0; i < weights.length; i++) {
-            weights[i] = allEjected || !healths.get(i).isEjected()
-                    ? Math.max(1, servers.get(i).weight())
-                    : 0;
+            boolean usable = allEjected || !healths.get(i).isEjected();
+            weights[i] = usable ? Math.max(1, servers.get(i).weight()) : 0;
         }
         long[] preferred = TrafficShares.of(zone, zones, weights);
         return new Available(version, preferred, new WeightedRotation(preferred));

@@ -182,10 +182,9 @@ public final class RollcallOptions {
     }
 
     RollcallBuilder toBuilder() {
+        String scheme = tls == null ? "" : HTTPS;
         RollcallBuilder builder = Rollcall.builder()
-                .agents(agents.stream()
-                        .map(agent -> (tls == null ? "" : HTTPS) + agent)
-                        .toArray(String[]::new))
+                .agents(agents.stream().map(agent -> scheme + agent).toArray(String[]::new))
                 .zone(zone)
                 .firstListTimeout(firstListTimeout)
                 .silenceTimeout(silenceTimeout)

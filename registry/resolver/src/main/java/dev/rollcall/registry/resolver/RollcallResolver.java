@@ -99,11 +99,10 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
      * connect timeout is 2 s.
      */
     public HttpClientBuilder httpClientBuilder() {
+        PoolOptions pool = new PoolOptions().setHttp1MaxSize(POOL_SIZE_PER_SERVER);
         return vertx.httpClientBuilder()
                 .with(new HttpClientOptions().setConnectTimeout(CONNECT_TIMEOUT_MS))
-                .with(new PoolOptions()
-                        .setHttp1MaxSize(POOL_SIZE_PER_SERVER)
-                        .setMaxWaitQueueSize(WAIT_QUEUE_PER_SERVER))
+                .with(pool.setMaxWaitQueueSize(WAIT_QUEUE_PER_SERVER))
                 .withAddressResolver(this)
                 .withLoadBalancer(balancer);
     }
@@ -167,9 +166,8 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
     private void start() {
         link.connect();
         if (cache != null) {
-            repeatUntilClosed(
-                    cache.touchPeriodMs(),
-                    () -> cache.touch(feeds.values().stream().map(feed -> feed.list)));
+            Runnable touch = () -> cache.touch(feeds.values().stream().map(feed -> feed.list));
+            repeatUntilClosed(cache.touchPeriodMs(), touch);
         }
         long shortestMs = Math.min(
                 options.silenceTimeout().toMillis(), options.firstListTimeout().toMillis());
@@ -227,14 +225,12 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
      * existing services. If there is none, it removes a target, because one service has any number of them.
      */
     private void evictUnusedFeed(String wanted) {
+        String refusal = "cannot follow " + wanted + ": already following " + options.maxServices() + " services";
+        var emptyFirst = Comparator.comparing(ServiceFeed::isEmpty).reversed();
         ServiceFeed unused = feeds.values().stream()
                 .filter(feed -> feed.isEmpty() || TargetText.maySelect(feed.service))
-                .min(Comparator.comparing(ServiceFeed::isEmpty)
-                        .reversed()
-                        .thenComparingLong(feed -> feed.lastUsedNanos))
-                .orElseThrow(() -> new NoEndpointsException(
-                        wanted,
-                        "cannot follow " + wanted + ": already following " + options.maxServices() + " services"));
+                .min(emptyFirst.thenComparingLong(feed -> feed.lastUsedNanos))
+                .orElseThrow(() -> new NoEndpointsException(wanted, refusal));
         feeds.remove(unused.service);
         context.runOnContext(v -> unused.close(true));
     }

@@ -65,11 +65,10 @@ final class AuthFlags {
             throw new ConfigException("jwt needs sign-method, for example sign-method=RS256");
         }
         String ttl = options.get("ttl");
-        return Optional.of(new MemberConfig.Jwt(
-                method,
-                key(options.get("pub-key"), settings),
-                key(options.get("priv-key"), settings),
-                ttl == null ? JWT_TTL : Values.duration(ttl)));
+        WatchedFile<byte[]> publicKey = key(options.get("pub-key"), settings);
+        WatchedFile<byte[]> privateKey = key(options.get("priv-key"), settings);
+        Duration lifetime = ttl == null ? JWT_TTL : Values.duration(ttl);
+        return Optional.of(new MemberConfig.Jwt(method, publicKey, privateKey, lifetime));
     }
 
     /** Only a member loads the file. */

@@ -296,9 +296,8 @@ public final class ConfigLoader {
         List<String> urls = Values.list(text).stream()
                 .filter(url -> !UnixSocketUrl.isUnix(url))
                 .toList();
-        return urls.isEmpty() && !UnixSocketUrl.parseAll(text).isEmpty()
-                ? List.of()
-                : Values.urls(String.join(",", urls));
+        boolean onlySockets = urls.isEmpty() && !UnixSocketUrl.parseAll(text).isEmpty();
+        return onlySockets ? List.of() : Values.urls(String.join(",", urls));
     }
 
     private List<HttpUrl> advertiseClientUrls(List<HttpUrl> listen) throws ConfigException {
@@ -343,9 +342,8 @@ public final class ConfigLoader {
 
     /** The default address of services; null if the agent has to detect its address at runtime and follow its changes. */
     private @Nullable String defaultAddress(List<HttpUrl> advertise) {
-        String host = settings.has(Flag.ADVERTISE_CLIENT_URLS) && !advertise.isEmpty()
-                ? advertise.get(0).host()
-                : "localhost";
+        boolean given = settings.has(Flag.ADVERTISE_CLIENT_URLS) && !advertise.isEmpty();
+        String host = given ? advertise.get(0).host() : "localhost";
         return HostAddress.isLoopback(host) ? null : host;
     }
 
@@ -446,7 +444,7 @@ public final class ConfigLoader {
             default -> LogLevel.ERROR;
         };
         LogFormat lines = format.equals("json") ? LogFormat.JSON : LogFormat.TEXT;
-        return new AgentConfig.Log(outputs, lines, level, warnings, ConfigReport.of(settings));
+        return new AgentConfig.Log(outputs, lines, level, warnings, settings.report());
     }
 
     private static Set<String> hosts(String text) {

@@ -68,9 +68,8 @@ final class DeprecatedFlags {
     private static @Nullable String whyIgnored(Flag flag, Settings.Setting setting, Map<Flag, Settings.Setting> given) {
         String value = setting.value().strip();
         if (value.isEmpty()) {
-            return MAY_BE_EMPTY.contains(flag) || isExperimental(setting)
-                    ? "it is empty; set a value or remove it"
-                    : null;
+            boolean tolerated = MAY_BE_EMPTY.contains(flag) || isExperimental(setting);
+            return tolerated ? "it is empty; set a value or remove it" : null;
         }
         return switch (flag) {
             case GRPC_KEEPALIVE_INTERVAL, GRPC_KEEPALIVE_MIN_TIME, GRPC_KEEPALIVE_TIMEOUT ->

@@ -53,10 +53,9 @@ final class DiscoveryFlags {
             throw new ConfigException("--discovery-cert and --discovery-key need each other");
         }
         TlsSettings.KeyFiles keys = certificate.isEmpty() ? null : new TlsSettings.KeyFiles(certificate, key);
-        TlsSettings tls = new TlsSettings(
-                new TlsSettings.Files(null, keys, settings.text(Flag.DISCOVERY_CACERT), null),
-                skipVerification ? TlsSettings.Verification.NONE : TlsSettings.Verification.OF_SERVERS,
-                TlsSettings.Protocols.DEFAULT);
+        TlsSettings.Files files = new TlsSettings.Files(null, keys, settings.text(Flag.DISCOVERY_CACERT), null);
+        var verification = skipVerification ? TlsSettings.Verification.NONE : TlsSettings.Verification.OF_SERVERS;
+        TlsSettings tls = new TlsSettings(files, verification, TlsSettings.Protocols.DEFAULT);
         return TlsFlags.load(() -> TlsCredentials.of("discovery service", tls));
     }
 

@@ -36,13 +36,12 @@ final class DnsFlags {
     /** @param zone zone of the agent; empty for none */
     static DnsConfig read(Settings settings, String zone, List<String> warnings) throws ConfigException {
         List<HostPort> listen = settings.value(Flag.DNS_LISTEN, List.of(), DnsFlags::addresses);
-        return new DnsConfig(
-                listen,
-                settings.value(Flag.DNS_DOMAIN, DnsZone.DEFAULT_DOMAIN, DnsFlags::domain),
-                settings.value(Flag.DNS_TTL, 0, DnsFlags::ttl),
-                servers(settings.get(Flag.DNS_RECURSOR), listen, warnings),
-                settings.value(Flag.DNS_BALANCE, DnsBalance.ROUND_ROBIN, text -> balance(text, zone)),
-                servers(settings.get(Flag.DNS_FALLBACK), listen, warnings));
+        String domain = settings.value(Flag.DNS_DOMAIN, DnsZone.DEFAULT_DOMAIN, DnsFlags::domain);
+        int ttl = settings.value(Flag.DNS_TTL, 0, DnsFlags::ttl);
+        List<HostPort> recursors = servers(settings.get(Flag.DNS_RECURSOR), listen, warnings);
+        DnsBalance balance = settings.value(Flag.DNS_BALANCE, DnsBalance.ROUND_ROBIN, text -> balance(text, zone));
+        List<HostPort> fallbacks = servers(settings.get(Flag.DNS_FALLBACK), listen, warnings);
+        return new DnsConfig(listen, domain, ttl, recursors, balance, fallbacks);
     }
 
     private static List<HostPort> servers(

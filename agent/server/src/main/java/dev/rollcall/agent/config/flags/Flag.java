@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public enum Flag {
     NAME("NAME", "default", "Name of this member. Also the agent's ID, which defaults to the host name."),
-    CONFIG_FILE("FILE", "", "Configuration file in etcd's YAML format. All other flags and variables are ignored."),
+    CONFIG_FILE("FILE", "Configuration file in etcd's YAML format. All other flags and variables are ignored."),
     ROLE(
             "voter|client|auto",
             "client with --join, else voter",
@@ -22,7 +22,6 @@ public enum Flag {
             Trait.OURS),
     JOIN(
             "HOST:PORT,..",
-            "",
             "Members (or etcd servers) that a client agent connects to. It discovers the other members.",
             Trait.OURS),
     LISTEN_CLIENT_URLS(
@@ -37,44 +36,37 @@ public enum Flag {
     LISTEN_CLIENT_HTTP_URLS(
             "URL,..", "the listen URLs", "URLs to listen on for HTTP. If set, --listen-client-urls serve gRPC only."),
     LISTEN_METRICS_URLS(
-            "URL,..", "", "Additional URLs to listen on that serve only /metrics, /health, /livez and /readyz."),
+            "URL,..", "Additional URLs to listen on that serve only /metrics, /health, /livez and /readyz."),
     DATA_DIR(
             "DIR",
             "<name>.rollcall",
             "Data directory. A client agent creates it only when it has services or their names to save."),
-    HOST_WHITELIST(
-            "HOST,..", "", "Additional public DNS names accepted in the Host header of HTTP requests; * for any."),
+    HOST_WHITELIST("HOST,..", "Additional public DNS names accepted in the Host header of HTTP requests; * for any."),
     GRPC_REFLECTION(
             "true|false",
             "false",
             "Serve gRPC reflection, so that tools such as grpcurl can list and call the services.",
-            Trait.OURS,
-            Trait.SWITCH),
+            Trait.OURS),
     UI_WRITES(
             "true|false",
             "false",
             "Let the web page at /ui change keys. Users need the same permissions as with any other client.",
-            Trait.OURS,
-            Trait.SWITCH),
+            Trait.OURS),
     CATALOG("on|off", "on", "Allow filtered queries (?filter=). The first one builds an index in memory.", Trait.OURS),
     HOLD_SERVICES(
-            "NAME,..",
-            "",
-            "Services that a client agent holds in memory even if it holds only those in use.",
-            Trait.OURS),
+            "NAME,..", "Services that a client agent holds in memory even if it holds only those in use.", Trait.OURS),
     HOLD_USED_ONLY(
             "true|false",
             "false",
             "Let a client agent hold only the services in use, also while the whole registry fits into its memory.",
-            Trait.OURS,
-            Trait.SWITCH),
+            Trait.OURS),
     DATACENTER(
             "NAME",
             "dc1",
             "Site of this agent. If it is given, the agent registers nothing in a cluster that was named otherwise.",
             Trait.OURS),
     ZONE("ZONE", "--service-zone", "Zone of this agent, and the default zone of its services.", Trait.OURS),
-    NODE_META("K:V", "", "Metadata entry of this host, in Consul's API and DNS.", Trait.OURS, Trait.REPEATED),
+    NODE_META("K:V", "Metadata entry of this host, in Consul's API and DNS.", Trait.OURS, Trait.REPEATED),
     PROTECTION(
             "on|off",
             "on",
@@ -83,7 +75,6 @@ public enum Flag {
 
     DNS_LISTEN(
             "HOST:PORT,..",
-            "",
             "Addresses to listen on for DNS over UDP and TCP, e.g. 0.0.0.0:8600. DNS over HTTP is always available on"
                     + " the client port.",
             Trait.OURS),
@@ -104,12 +95,10 @@ public enum Flag {
             Trait.OURS),
     DNS_RECURSOR(
             "IP:PORT,..",
-            "",
             "Name servers for names outside --dns-domain; without it, such queries are refused. Default port: 53.",
             Trait.OURS),
     DNS_FALLBACK(
             "IP:PORT,..",
-            "",
             "Name servers for names inside --dns-domain that are unknown here, such as the Consul that you move from.",
             Trait.OURS),
 
@@ -127,40 +116,34 @@ public enum Flag {
             "TOKEN", "etcd-cluster", "Token that distinguishes clusters with the same URLs. First start only."),
     DISCOVERY_ENDPOINTS(
             "URL,..",
-            "",
             "An etcd or Rollcall cluster in which the voters of a new cluster find each other, instead of --initial-cluster."
                     + " First start only."),
     DISCOVERY_TOKEN(
             "TOKEN",
-            "",
             "Name of the new cluster there. The key /_etcd/registry/TOKEN/_config/size holds its number of voters."),
     DISCOVERY_CACERT(
             "FILE", "the system's", "CA certificates that the servers in --discovery-endpoints are verified with."),
-    DISCOVERY_CERT("FILE", "", "Client certificate for --discovery-endpoints."),
-    DISCOVERY_KEY("FILE", "", "Private key of --discovery-cert."),
+    DISCOVERY_CERT("FILE", "Client certificate for --discovery-endpoints."),
+    DISCOVERY_KEY("FILE", "Private key of --discovery-cert."),
     DISCOVERY_INSECURE_TRANSPORT(
             "true|false",
             "true",
-            "Use no TLS for --discovery-endpoints without a scheme, unless a certificate is given.",
-            Trait.SWITCH),
+            "Use no TLS for --discovery-endpoints without a scheme, unless a certificate is given."),
     DISCOVERY_INSECURE_SKIP_TLS_VERIFY(
-            "true|false", "false", "Accept any certificate of --discovery-endpoints. For tests only.", Trait.SWITCH),
-    DISCOVERY_USER("NAME[:PASSWORD]", "", "User for --discovery-endpoints."),
+            "true|false", "false", "Accept any certificate of --discovery-endpoints. For tests only."),
+    DISCOVERY_USER("NAME[:PASSWORD]", "User for --discovery-endpoints."),
     DISCOVERY_PASSWORD(
             "PASSWORD",
-            "",
             "Password of --discovery-user. Other users of this host can read flags, so prefer the variable."),
     FORCE_NEW_CLUSTER(
             "true|false",
             "false",
             "Disaster recovery: start as a single-member cluster with the existing data and remove all other members."
-                    + " Use it for one start.",
-            Trait.SWITCH),
+                    + " Use it for one start."),
     STRICT_RECONFIG_CHECK(
             "true|false",
             "true",
-            "Reject membership changes that would cause a loss of quorum. The leader's setting applies.",
-            Trait.SWITCH),
+            "Reject membership changes that would cause a loss of quorum. The leader's setting applies."),
     VOTERS(
             "N",
             "0 with --initial-cluster, else 3",
@@ -191,7 +174,6 @@ public enum Flag {
             "History to keep. A number without a unit means hours in periodic mode; 0 disables compaction."),
     BACKUP_DIR(
             "DIR",
-            "",
             "Directory in which this member saves verified backups of the store. Without it, none are made.",
             Trait.OURS),
     BACKUP_INTERVAL("TIME", "1h", "Time between two backups; at least 1s.", Trait.OURS),
@@ -199,29 +181,23 @@ public enum Flag {
 
     CERTS_DIR(
             "DIR",
-            "",
             "Directory that 'rollcall certs init' created: the default of all certificate files below. Clients and"
                     + " members then need a certificate; those of clients are not valid for members. The default client"
                     + " URL is then https://localhost:2379.",
             Trait.OURS),
     CERT_FILE(
-            "FILE",
-            "",
-            "Certificate of the client port in PEM, followed by intermediate certificates. For https:// URLs."),
-    KEY_FILE("FILE", "", "Private key of --cert-file."),
+            "FILE", "Certificate of the client port in PEM, followed by intermediate certificates. For https:// URLs."),
+    KEY_FILE("FILE", "Private key of --cert-file."),
     TRUSTED_CA_FILE(
             "FILE",
             "the system's CA certificates",
             "CA certificates that client certificates are verified with. If set, clients need a certificate."),
     CLIENT_CERT_AUTH(
-            "",
-            "false",
-            "Clients need a certificate. With authentication, its common name is the name of the user.",
-            Trait.SWITCH),
-    CLIENT_CERT_ALLOWED_CN("NAME,..", "", "Common names of client certificates that are accepted.", Trait.OURS),
+            "", "false", "Clients need a certificate. With authentication, its common name is the name of the user."),
+    CLIENT_CERT_ALLOWED_CN("NAME,..", "Common names of client certificates that are accepted.", Trait.OURS),
     CLIENT_CERT_ALLOWED_HOSTNAME(
-            "HOST,..", "", "Client certificates have to be valid for one of these host names or IP addresses."),
-    CLIENT_CRL_FILE("FILE", "", "Revocation list for client certificates, in PEM or DER."),
+            "HOST,..", "Client certificates have to be valid for one of these host names or IP addresses."),
+    CLIENT_CRL_FILE("FILE", "Revocation list for client certificates, in PEM or DER."),
     CLIENT_CERT_FILE("FILE", "--cert-file", "Certificate for connections to the client port of members."),
     CLIENT_KEY_FILE("FILE", "--key-file", "Private key of --client-cert-file."),
     JOIN_CA_FILE(
@@ -232,41 +208,36 @@ public enum Flag {
     AUTO_TLS(
             "",
             "false",
-            "Serve TLS with a certificate that the agent creates at each start and that clients cannot verify.",
-            Trait.SWITCH),
+            "Serve TLS with a certificate that the agent creates at each start and that clients cannot verify."),
     PEER_CERT_FILE(
             "FILE",
-            "",
             "Certificate of the peer port, also used to connect to other members. For https:// URLs.",
             Trait.VOTER),
-    PEER_KEY_FILE("FILE", "", "Private key of --peer-cert-file.", Trait.VOTER),
+    PEER_KEY_FILE("FILE", "Private key of --peer-cert-file.", Trait.VOTER),
     PEER_TRUSTED_CA_FILE(
             "FILE",
             "the system's CA certificates",
             "CA certificates that other members are verified with. If set, connecting members need a certificate.",
             Trait.VOTER),
-    PEER_CLIENT_CERT_AUTH("", "false", "Connecting members need a certificate.", Trait.VOTER, Trait.SWITCH),
-    PEER_CERT_ALLOWED_CN("NAME,..", "", "Common names of members' certificates that are accepted.", Trait.VOTER),
+    PEER_CLIENT_CERT_AUTH("", "false", "Connecting members need a certificate.", Trait.VOTER),
+    PEER_CERT_ALLOWED_CN("NAME,..", "Common names of members' certificates that are accepted.", Trait.VOTER),
     PEER_CERT_ALLOWED_HOSTNAME(
             "HOST,..",
-            "",
             "Members' certificates have to be valid for one of these host names or IP addresses.",
             Trait.VOTER),
-    PEER_CRL_FILE("FILE", "", "Revocation list for members' certificates, in PEM or DER.", Trait.VOTER),
+    PEER_CRL_FILE("FILE", "Revocation list for members' certificates, in PEM or DER.", Trait.VOTER),
     PEER_CLIENT_CERT_FILE("FILE", "--peer-cert-file", "Certificate for connections to other members.", Trait.VOTER),
     PEER_CLIENT_KEY_FILE("FILE", "--peer-key-file", "Private key of --peer-client-cert-file.", Trait.VOTER),
     PEER_SKIP_CLIENT_SAN_VERIFICATION(
             "",
             "false",
             "Do not compare the address of a connecting member with the names in its certificate.",
-            Trait.VOTER,
-            Trait.SWITCH),
+            Trait.VOTER),
     PEER_AUTO_TLS(
             "",
             "false",
             "Encrypt peer traffic with a certificate that the agent creates at each start. Members are not verified.",
-            Trait.VOTER,
-            Trait.SWITCH),
+            Trait.VOTER),
     SELF_SIGNED_CERT_VALIDITY(
             "YEARS",
             "1",
@@ -293,10 +264,9 @@ public enum Flag {
     WATCH_PROGRESS_NOTIFY_INTERVAL(
             "TIME", "10m", "Time between progress notifications of an idle watch; at least 100ms.", Trait.VOTER),
 
-    SERVICE("NAME", "", "Name of a service to register. The flags below describe it.", Trait.APP),
+    SERVICE("NAME", "Name of a service to register. The flags below describe it.", Trait.APP),
     SERVICE_PORT(
             "[NAME=]PORT",
-            "",
             "Port of the service. Clients get the one without a name, else the first one, unless they select a name.",
             Trait.APP,
             Trait.REPEATED),
@@ -306,9 +276,9 @@ public enum Flag {
             "this host's address on the route to the members",
             "Address of the service. The default is updated when the host's address changes.",
             Trait.APP),
-    SERVICE_WAN_ADDRESS("HOST[:PORT]", "", "Address of the service for other sites.", Trait.APP),
-    SERVICE_TAG("TAG", "", "Tag of the instance.", Trait.APP, Trait.REPEATED),
-    SERVICE_META("K=V", "", "Metadata entry of the instance.", Trait.APP, Trait.REPEATED),
+    SERVICE_WAN_ADDRESS("HOST[:PORT]", "Address of the service for other sites.", Trait.APP),
+    SERVICE_TAG("TAG", "Tag of the instance.", Trait.APP, Trait.REPEATED),
+    SERVICE_META("K=V", "Metadata entry of the instance.", Trait.APP, Trait.REPEATED),
     SERVICE_ZONE("ZONE", "--zone", "Zone of the instance.", Trait.APP),
     SERVICE_WEIGHT("N", "100", "Load-balancing weight, relative to the other instances.", Trait.APP),
     CHECK(
@@ -321,7 +291,6 @@ public enum Flag {
             Trait.REPEATED),
     CHECK_TAG(
             "TAG=URL",
-            "",
             "Check that sets a tag instead of the status. Each single result counts.",
             Trait.APP,
             Trait.REPEATED),
@@ -339,9 +308,8 @@ public enum Flag {
             "the system's CA certificates",
             "PEM file of CA certificates that checks with TLS trust. Reloaded when it changes.",
             Trait.APP),
-    CHECK_TLS_VERIFY(
-            "true|false", "true", "Verify the server certificate of checks with TLS.", Trait.APP, Trait.SWITCH),
-    CHECK_HEADER("'NAME: VALUE'", "", "Header of the requests of HTTP checks.", Trait.APP, Trait.REPEATED),
+    CHECK_TLS_VERIFY("true|false", "true", "Verify the server certificate of checks with TLS.", Trait.APP),
+    CHECK_HEADER("'NAME: VALUE'", "Header of the requests of HTTP checks.", Trait.APP, Trait.REPEATED),
     CHECK_STATUS(
             "CODE,..",
             "200-299",
@@ -354,13 +322,11 @@ public enum Flag {
             Trait.APP),
     SERVICES_FILE(
             "FILE|DIR",
-            "",
             "YAML file that lists the services to register, or a directory of such files. SIGHUP and 'rollcall reload'"
                     + " read them again.",
             Trait.OURS),
     CONFIG_DIR(
             "DIR",
-            "",
             "Directory with service and check definitions of Consul, in JSON or HCL. SIGHUP and 'rollcall reload' read"
                     + " them again.",
             Trait.OURS,
@@ -370,8 +336,7 @@ public enum Flag {
             "false",
             "Accept command checks from services that register themselves. Every client that reaches the client port"
                     + " can then run programs on this host.",
-            Trait.OURS,
-            Trait.SWITCH),
+            Trait.OURS),
     DRAIN_DELAY(
             "TIME",
             "3s",
@@ -379,7 +344,6 @@ public enum Flag {
             Trait.OURS),
     PID_FILE(
             "FILE",
-            "",
             "File that holds the process ID while the agent runs. With it, SIGUSR1 drains the services until a restart.",
             Trait.OURS),
 
@@ -392,21 +356,18 @@ public enum Flag {
     BCRYPT_COST("N", "10", "Cost of password hashes, 4 to 31. Each step doubles the time of a login.", Trait.VOTER),
     AGENT_USER(
             "NAME",
-            "",
             "User of this agent while authentication is enabled; see 'rollcall auth grant-service'. Without it, a voter is the user rollcall-voter.",
             Trait.OURS),
     AGENT_PASSWORD_FILE(
             "FILE",
-            "",
             "File whose first line is the password or a long-lived token of --agent-user. Reloaded when it changes.",
             Trait.OURS),
     READ_USER(
             "NAME",
-            "",
             "User of requests to Consul's keys that have no credentials, and of DNS with --require-read-permission.",
             Trait.OURS),
     READ_PASSWORD_FILE(
-            "FILE", "", "File whose first line is the password of --read-user. Reloaded when it changes.", Trait.OURS),
+            "FILE", "File whose first line is the password of --read-user. Reloaded when it changes.", Trait.OURS),
     ANONYMOUS_HOSTS(
             "local|all|none",
             "local",
@@ -416,8 +377,7 @@ public enum Flag {
             "",
             "false",
             "Lookups show only the services that the caller may read, while authentication is enabled.",
-            Trait.OURS,
-            Trait.SWITCH),
+            Trait.OURS),
 
     LOG_OUTPUTS("OUTPUT,..", "stderr", "Log destinations: stderr, stdout or file names. Files are appended to."),
     LOG_FORMAT("text|json", "text", "Format of log lines; json writes one object per line."),
@@ -455,9 +415,7 @@ public enum Flag {
         /** Describes the service of {@code --service}. Its variable starts with {@code ROLLCALL_APP_}. */
         APP,
         /** Can be repeated. */
-        REPEATED,
-        /** A boolean: means true without a value. */
-        SWITCH
+        REPEATED
     }
 
     private static final Map<String, Flag> BY_NAME =
@@ -471,7 +429,11 @@ public enum Flag {
     private final boolean voterOnly;
     private final boolean ofService;
     private final boolean repeated;
-    private final boolean bool;
+
+    /** A flag without a default. */
+    Flag(String placeholder, String meaning, Trait... traits) {
+        this(placeholder, "", meaning, traits);
+    }
 
     Flag(String placeholder, String defaultText, String meaning, Trait... traits) {
         this.flag = name().toLowerCase(Locale.ROOT).replace('_', '-');
@@ -482,7 +444,6 @@ public enum Flag {
         this.voterOnly = given.contains(Trait.VOTER);
         this.ofService = given.contains(Trait.APP);
         this.repeated = given.contains(Trait.REPEATED);
-        this.bool = given.contains(Trait.SWITCH);
         this.etcd = !ofService && !given.contains(Trait.OURS);
     }
 
@@ -565,6 +526,6 @@ public enum Flag {
 
     /** Whether the flag means {@code true} without a value. */
     boolean bool() {
-        return bool;
+        return defaultText.equals("true") || defaultText.equals("false");
     }
 }

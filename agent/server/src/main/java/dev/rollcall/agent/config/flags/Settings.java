@@ -67,6 +67,16 @@ final class Settings {
             Flag.LOG_FORMAT,
             Flag.LOG_LEVEL);
 
+    /** Operators put passwords and tokens into these. Passwords of users and private keys are in files. */
+    private static final Set<Flag> HIDDEN = EnumSet.of(
+            Flag.INITIAL_CLUSTER_TOKEN,
+            Flag.DISCOVERY_TOKEN,
+            Flag.DISCOVERY_USER,
+            Flag.DISCOVERY_PASSWORD,
+            Flag.CHECK,
+            Flag.CHECK_HEADER,
+            Flag.SERVICE_META);
+
     private final Map<Flag, Setting> given = new EnumMap<>(Flag.class);
     /** The last values of the list flags that were given more than once. */
     private final Map<Flag, Setting> lastOfLists = new EnumMap<>(Flag.class);
@@ -192,6 +202,16 @@ final class Settings {
     /** The flags that were set, in the order of the table. */
     Map<Flag, Setting> given() {
         return given;
+    }
+
+    /** Returns one line for each flag that was set, for support bundles: how it was set, and its value unless secret. */
+    String report() {
+        StringBuilder lines = new StringBuilder();
+        given.forEach((flag, setting) -> {
+            String value = HIDDEN.contains(flag) ? "(hidden)" : String.join(",", setting.values());
+            lines.append(setting.origin() + "=" + value + "\n");
+        });
+        return lines.toString();
     }
 
     /** The files to read again while the agent runs. Parsers add to this list. */

@@ -4,6 +4,8 @@ import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.config.AgentConfig.Cluster;
+import dev.rollcall.agent.config.AgentConfig.Listen;
 import dev.rollcall.agent.config.ConfiguredRole;
 import dev.rollcall.agent.config.UnixSocketUrl;
 import dev.rollcall.agent.net.HostAddress;
@@ -103,12 +105,7 @@ final class TlsFlags {
      * @param role of the agent; the peer URLs of {@link ConfiguredRole#AUTO} are not known yet
      * @param firstStart whether the cluster flags apply
      */
-    AgentConfig.Tls read(
-            String name,
-            ConfiguredRole role,
-            boolean firstStart,
-            AgentConfig.Listen listen,
-            AgentConfig.Cluster cluster)
+    AgentConfig.Tls read(String name, ConfiguredRole role, boolean firstStart, Listen listen, Cluster cluster)
             throws ConfigException {
         List<String> join = cluster.join();
         List<HttpUrl> clientUrls = Stream.of(listen.clientUrls(), listen.httpUrls(), listen.metricsUrls())
@@ -150,7 +147,7 @@ final class TlsFlags {
     }
 
     /** The URLs of a later start are those of the store, which the peer port checks. */
-    private @Nullable TlsCredentials peers(String name, boolean voter, boolean firstStart, AgentConfig.Cluster cluster)
+    private @Nullable TlsCredentials peers(String name, boolean voter, boolean firstStart, Cluster cluster)
             throws ConfigException {
         List<HttpUrl> urls = new ArrayList<>(cluster.listenPeerUrls());
         if (firstStart) {
@@ -158,10 +155,8 @@ final class TlsFlags {
             warnOfPlainText(PEER_PORT, urls.stream());
         }
         KeyFiles client = keyFiles(Flag.PEER_CLIENT_CERT_FILE, Flag.PEER_CLIENT_KEY_FILE);
-        boolean anyTls = Stream.concat(
-                        urls.stream(),
-                        cluster.bootstrap().initialCluster().values().stream().flatMap(List::stream))
-                .anyMatch(HttpUrl::tls);
+        var initial = cluster.bootstrap().initialCluster().values().stream().flatMap(List::stream);
+        boolean anyTls = Stream.concat(urls.stream(), initial).anyMatch(HttpUrl::tls);
         try {
             return port(PEER_PORT, client, urls, List.of(), !firstStart || anyTls);
         } catch (ConfigException e) {
@@ -207,9 +202,8 @@ final class TlsFlags {
             return null;
         }
         if (own == null) {
-            requireUnset(
-                    port.restrictions(),
-                    "contradicts " + port.auto() + ", which verifies nothing: use " + port.cert() + " instead");
+            String why = "contradicts " + port.auto() + ", which verifies nothing: use " + port.cert() + " instead";
+            requireUnset(port.restrictions(), why);
             return load(() -> TlsCredentials.selfSigned(
                     port.name(), urls.stream().map(HttpUrl::host).distinct().toList(), validity, protocols));
         }
@@ -252,16 +246,14 @@ final class TlsFlags {
             return null;
         }
         if (!servesTls && client == null) {
-            requireUnset(
-                    Stream.of(Flag.CERT_FILE),
-                    "is for a client port with https://: for --join, use --client-cert-file");
+            String why = "is for a client port with https://: for --join, use --client-cert-file";
+            requireUnset(Stream.of(Flag.CERT_FILE), why);
         }
         String ca = file(join.isEmpty() ? Flag.TRUSTED_CA_FILE : Flag.JOIN_CA_FILE);
         KeyFiles certificate = client == null ? keyFiles(Flag.CERT_FILE, Flag.KEY_FILE) : client;
         Verification verification = ca == null && join.isEmpty() ? Verification.NONE : Verification.OF_SERVERS;
-        return load(() -> TlsCredentials.of(
-                "connections to members",
-                new TlsSettings(new TlsSettings.Files(null, certificate, ca, null), verification, protocols)));
+        TlsSettings tls = new TlsSettings(new TlsSettings.Files(null, certificate, ca, null), verification, protocols);
+        return load(() -> TlsCredentials.of("connections to members", tls));
     }
 
     interface Loader {

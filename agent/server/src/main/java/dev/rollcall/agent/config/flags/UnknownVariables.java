@@ -16,19 +16,11 @@ final class UnknownVariables {
     private static final String ETCD = "ETCD_";
 
     /** Variables of the launcher, of command checks and of the commands. */
-    private static final List<String> OTHERS = List.of(
-            "JAVA_OPTS",
-            "CHECK_RUN",
-            "DRAIN_UNTIL_RESTART",
-            "ENDPOINTS",
-            "CACERT",
-            "CERT",
-            "KEY",
-            "INSECURE_SKIP_TLS_VERIFY",
-            "INSECURE_TRANSPORT",
-            "USER",
-            "PASSWORD",
-            "TOKEN");
+    private static final List<String> OTHERS =
+            List.of("JAVA_OPTS", "CHECK_RUN", "DRAIN_UNTIL_RESTART", "ENDPOINTS", "USER", "PASSWORD", "TOKEN");
+
+    private static final List<String> TLS_OF_COMMANDS =
+            List.of("CACERT", "CERT", "KEY", "INSECURE_SKIP_TLS_VERIFY", "INSECURE_TRANSPORT");
 
     /** Kubernetes injects these, and {@code *_PORT} with a URL, for each Service of the namespace. */
     private static final Pattern INJECTED =
@@ -76,6 +68,7 @@ final class UnknownVariables {
         }
         String flag = tail.toLowerCase(Locale.ROOT).replace('_', '-');
         return OTHERS.contains(tail)
+                || TLS_OF_COMMANDS.contains(tail)
                 || (!tail.contains("-") && (EtcdFlags.named(flag) != null || EtcdFlags.RENAMED.containsKey(flag)));
     }
 
