@@ -64,6 +64,7 @@ final class LinkSession {
 
     private String reported = "";
     private long reportedMs;
+    private long listedMs;
     private Future<?> call = Future.succeededFuture();
     private boolean importsItself;
     private boolean closed;
@@ -100,7 +101,10 @@ final class LinkSession {
             table.onDemand(new OnDemand(() -> true, true, Set.copyOf(link.services()), null));
         }
         table.ofSite(site, (value, instance) -> SiteCopy.atWanAddress(instance), writer::changed);
-        table.ready().onSuccess(listed -> loop.run(this::tick));
+        table.ready().onSuccess(listed -> {
+            listedMs = loop.monotonicMs();
+            loop.run(this::tick);
+        });
         source = table;
         // The table of a few services lacks the directory. If their credentials cannot read it either, that is no
         // problem.
@@ -129,11 +133,13 @@ final class LinkSession {
         if (importsItself || table.directory().links().containsKey(site)) {
             return "the cluster at " + link + " imports " + site + " itself, so it is another site: correct --join";
         }
+        // A long list is as old as its first page, until the probe that follows it.
+        boolean silent = table.isOutdated() && loop.monotonicMs() - listedMs > GRACE_MS;
         return link.services().stream()
                 .filter(service -> !table.holds(service))
                 .findFirst()
                 .map(service -> "the site does not deliver " + service + ": check the permissions of the link")
-                .orElse(table.isOutdated() ? UNREADABLE + "it does not respond" : "");
+                .orElse(silent ? UNREADABLE + "it does not respond" : "");
     }
 
     boolean isFailing() {
