@@ -129,7 +129,9 @@ enum Writer {
     /** The instances of a host share a node, whose address each of them changes. */
     private static void consulCatalog(Host host, Planned one) {
         JsonObject check = JsonObject.of("Name", "c" + one.port(), "ServiceID", one.id(), "Status", one.status());
-        JsonObject body = JsonObject.of("Node", "ext-" + host.agent, "Address", one.address(), "Check", check)
+        // A node with a host name is another host, whose loopback addresses the second site would leave out.
+        String node = one.address().replace(Host.SERVICE_HOST, "127.0.0.1");
+        JsonObject body = JsonObject.of("Node", "ext-" + host.agent, "Address", node, "Check", check)
                 .put("Service", consulFields(one).put("Service", one.name()));
         host.send("PUT /v1/catalog/register " + body);
     }
