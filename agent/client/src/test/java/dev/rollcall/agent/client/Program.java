@@ -3,7 +3,6 @@ package dev.rollcall.agent.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -56,12 +55,12 @@ public final class Program implements AutoCloseable {
 
     private final List<String> command;
     private final Process process;
-    private final BufferedReader output;
+    private final OutputLines output;
 
     private Program(List<String> command, Process process) {
         this.command = List.copyOf(command);
         this.process = process;
-        this.output = process.inputReader(StandardCharsets.UTF_8);
+        this.output = new OutputLines(process.inputReader(StandardCharsets.UTF_8));
     }
 
     /** Passes the output that tests read to an observer, with the command line. */
@@ -111,7 +110,9 @@ public final class Program implements AutoCloseable {
     public static String run(int exit, List<String> command) throws IOException, InterruptedException {
         try (Program program = start(command)) {
             StringBuilder printed = new StringBuilder();
-            program.output.lines().forEach(line -> printed.append(line).append('\n'));
+            for (String line = program.output.readLine(); line != null; line = program.output.readLine()) {
+                printed.append(line).append('\n');
+            }
             observer.accept(command, printed.toString());
             if (!program.process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new AssertionError(command + " did not exit; output: " + printed);
