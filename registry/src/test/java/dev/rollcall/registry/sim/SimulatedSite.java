@@ -51,6 +51,7 @@ final class SimulatedSite {
 
     long siteBytes = 1 << 20;
     long bytesPerHour = 64 << 20;
+    long listMs;
 
     private final Vertx vertx;
     private final Events events;
@@ -112,6 +113,7 @@ final class SimulatedSite {
                     process,
                     put -> Assertions.fail("a link has written " + put));
             connections.put(wan, site);
+            wan.setListTime(listMs);
             wan.setCut(withoutRoute || cut.contains(site));
             return Future.succeededFuture(new SiteImporters.Connection(
                     wan.keyValue(), one -> !one.address().startsWith("127."), () -> connections.remove(wan)));

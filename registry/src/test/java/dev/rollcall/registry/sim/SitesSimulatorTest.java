@@ -10,6 +10,7 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.LinkState.Phase;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.table.EndpointTable;
@@ -333,6 +334,21 @@ class SitesSimulatorTest {
         assertEquals(List.of("flood"), east.state("west").incomplete());
         assertTrue(east.copies("west").size() < 1_000);
         assertTrue(east.nodes.get(0).table.sites().heapBytes() < east.siteBytes / 2);
+    }
+
+    @Test
+    void longFirstListIsNoSilence() {
+        east.unlink("west");
+        east.listMs = 15_000;
+        events.run(10_000);
+
+        east.link("west");
+        for (int step = 0; step < 3_000; step++) {
+            events.run(10);
+            String report = String.valueOf(east.store.keys.get(SiteLink.REPORTS + "west"));
+            assertFalse(report.contains("cannot read"), report);
+        }
+        expect(0, "web@west", "w1");
     }
 
     @Test

@@ -37,6 +37,7 @@ final class StoreLink {
     private long silentUntilMs = -1;
     private boolean cut;
     private boolean losingResponses;
+    private long listMs;
 
     /** @param onPut is told what the agent writes, when it sends it */
     StoreLink(
@@ -54,6 +55,9 @@ final class StoreLink {
 
     KeyValue keyValue() {
         return proxy(KeyValue.class, (link, method, arguments) -> {
+            if (method.getName().equals("scan")) {
+                sendEmptyPages(arguments[2]);
+            }
             if (List.of("scan", "spreadMs", "onConfirmed").contains(method.getName())) {
                 return InvocationHandler.invokeDefault(link, method, arguments);
             }
@@ -69,6 +73,11 @@ final class StoreLink {
         if (cut) {
             silenceWatches(KEEPALIVE_MS);
         }
+    }
+
+    /** Sets how long the pages of a list take. */
+    void setListTime(long ms) {
+        listMs = ms;
     }
 
     void setLosingResponses(boolean losing) {
@@ -112,10 +121,19 @@ final class StoreLink {
             if (losingResponses && random.nextBoolean()) {
                 lose.run();
             } else {
-                process.deliver(delayMs(), () -> response.complete(result.result(), result.cause()));
+                long pagesMs = method.getName().equals("list") ? listMs : 0;
+                process.deliver(delayMs() + pagesMs, () -> response.complete(result.result(), result.cause()));
             }
         });
         return response.future();
+    }
+
+    /** A reader waits for a long list as long as pages arrive. */
+    @SuppressWarnings("unchecked")
+    private void sendEmptyPages(Object reader) {
+        for (long ms = 1_000; ms < listMs; ms += 1_000) {
+            process.deliver(ms, () -> ((Consumer<List<KeyValue.Pair>>) reader).accept(List.of()));
+        }
     }
 
     private long delayMs() {
