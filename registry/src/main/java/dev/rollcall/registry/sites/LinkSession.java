@@ -66,7 +66,7 @@ final class LinkSession {
     private long reportedMs;
     private long listedMs;
     private Future<?> call = Future.succeededFuture();
-    private boolean importsItself;
+    private SiteDirectory firstRead = SiteDirectory.of("");
     private boolean closed;
 
     /** Each write has both conditions: this agent is elected, and the link is neither changed nor removed. */
@@ -108,12 +108,16 @@ final class LinkSession {
         source = table;
         // The table of a few services lacks the directory. If their credentials cannot read it either, that is no
         // problem.
-        new TimedStore(loop, opened.store()).find(SiteDirectory.LINKS + site).onComplete(read -> {
-            importsItself = read.succeeded() && read.result().isPresent();
-            if (!closed) {
-                table.start();
-            }
-        });
+        new TimedStore(loop, opened.store())
+                .get(SiteDirectory.LINKS + site, SiteDirectory.NAME_KEY)
+                .onComplete(read -> {
+                    if (read.succeeded()) {
+                        read.result().found().forEach(pair -> firstRead = firstRead.with(pair.key(), pair.value()));
+                    }
+                    if (!closed) {
+                        table.start();
+                    }
+                });
     }
 
     /** Returns why the source is not current; empty if it is, or if its first list is on the way. */
@@ -130,8 +134,12 @@ final class LinkSession {
                     ? ""
                     : UNREADABLE + String.valueOf(failure.getMessage()).replace("rollcall: ", "");
         }
-        if (importsItself || table.directory().links().containsKey(site)) {
-            return "the cluster at " + link + " imports " + site + " itself, so it is another site: correct --join";
+        SiteDirectory other = link.services().isEmpty() ? table.directory() : firstRead;
+        if (other.links().containsKey(site)) {
+            return "the cluster at " + link + " has a link to " + site + ", so it is not that site: correct --join";
+        }
+        if (!link.forced() && !other.name().isEmpty() && !other.name().equals(site)) {
+            return "the cluster at " + link + " is the site " + other.name() + ": use that name, or correct --join";
         }
         // A long list is as old as its first page, until the probe that follows it.
         boolean silent = table.isOutdated() && loop.monotonicMs() - listedMs > GRACE_MS;

@@ -52,6 +52,7 @@ final class SimulatedSite {
     long siteBytes = 1 << 20;
     long bytesPerHour = 64 << 20;
     long listMs;
+    boolean forced;
 
     private final Vertx vertx;
     private final Events events;
@@ -182,7 +183,8 @@ final class SimulatedSite {
 
     void link(String site, String... services) {
         store.keys.put(
-                SiteLink.DEFINITIONS + site, new SiteLink(List.of(site), List.of(services), EXPIRY, Map.of()).encode());
+                SiteLink.DEFINITIONS + site,
+                new SiteLink(List.of(site), List.of(services), EXPIRY, Map.of(), forced).encode());
         store.keys.put(
                 SiteDirectory.LINKS + site,
                 LinkState.connecting(sidecar().loop.currentTimeMillis())

@@ -326,6 +326,20 @@ class SitesSimulatorTest {
     }
 
     @Test
+    void clusterWithAnotherNameIsCopiedOnlyByForce() {
+        west.store.keys.put(SiteDirectory.NAME_KEY, "staging");
+        for (String[] services : new String[][] {{}, {"web"}}) {
+            east.unlink("west");
+            east.link("west", services);
+            expect(5_000, "web@west", "");
+            assertTrue(east.state("west").problem().contains("is the site staging"));
+        }
+        east.forced = true;
+        east.link("west");
+        expect(5_000, "web@west", "w1");
+    }
+
+    @Test
     void largeSiteStopsAtItsLimitAndItsLargestServiceGivesWay() {
         IntStream.range(0, 2_000).forEach(number -> west.set("flood", "w" + number, PASSING));
         west.store.keys.put(InstanceRecord.instanceKey("web", "junk"), "{");

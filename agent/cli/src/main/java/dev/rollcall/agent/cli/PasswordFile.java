@@ -25,7 +25,7 @@ final class PasswordFile {
         try (InputStream in = Files.newInputStream(file)) {
             String password = TokenFormats.passwordIn(TextFile.decode(file, in.readNBytes(MAX_BYTES)));
             if (password.isEmpty()) {
-                throw new CommandException(file + " has no password in its first line: write one there");
+                throw new CommandException(file + " has an empty first line: write the password or token there");
             }
             return password;
         } catch (NoSuchFileException e) {

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.base.Interruption;
 import dev.rollcall.agent.cli.http.LinkProblems;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.net.text.Labels;
@@ -62,11 +63,20 @@ final class SiteAddCommand extends SiteCommand.Change {
     @Option(names = "--join-key", paramLabel = "FILE", description = "private key of --join-cert")
     private @Nullable String key;
 
-    @Option(names = "--force", description = "stores the link without waiting for it to work")
+    @Option(names = "--force", description = "stores the link untested, and accepts a cluster of another name")
     private boolean force;
+
+    private volatile boolean interrupted;
 
     @Override
     void change(JsonReader sites) {
+        Interruption interruption = new Interruption(() -> interrupted = true);
+        try (interruption) {
+            add(sites);
+        }
+    }
+
+    private void add(JsonReader sites) {
         SiteLink link = parse("", this::link);
         String definition = parse("", link::encode);
         boolean isOwn = site.equals(sites.text("site"));
@@ -87,17 +97,34 @@ final class SiteAddCommand extends SiteCommand.Change {
             } else {
                 execute(set(SiteLink.DEFINITIONS + site, previous));
             }
+            if (interrupted) {
+                // The signal sets the exit code.
+                report("interrupted; nothing is changed");
+                return;
+            }
             throw new CommandException(
-                    report.text("problem") + "; nothing is changed (--force stores the link anyway)");
+                    withAdvice(report.text("problem")) + "; nothing is changed (--force stores the link anyway)");
         }
         execute(set(SiteDirectory.IN_USE_KEY, "true"));
         String outcome = force ? " is stored: see 'rollcall site list'" : " is up";
         printResult(report.source().put("name", site), "the link to " + site + outcome);
         LinkProblems.of(site, report).forEach(this::report);
+        if (!force && !services.isEmpty() && report.number("instances") == 0) {
+            report("nothing is copied so far: compare --services with 'rollcall services' at " + site);
+        }
         if ((tokenFile != null || user != null || key != null)
                 && !agentHttp().get("/v1/agent", null).flag("authentication")) {
             report("any client of this cluster can read the secrets of the link: see 'rollcall auth init'");
         }
+    }
+
+    /** The importer does not know the flags of this command. */
+    private String withAdvice(String problem) {
+        if (certificate == null && problem.contains("client certificate")) {
+            return problem + "; give --join-cert and --join-key";
+        }
+        boolean mayNeedTls = ca == null && problem.startsWith("cannot read");
+        return mayNeedTls ? problem + "; check --join, and give --join-cacert if the site uses TLS" : problem;
     }
 
     private SiteLink link() {
@@ -119,7 +146,7 @@ final class SiteAddCommand extends SiteCommand.Change {
                 .map(name -> Labels.of(Labels.requireName("service", name.strip())))
                 .distinct()
                 .toList();
-        return new SiteLink(endpoints.stream().map(Endpoint::toString).toList(), labels, expireAfter, secrets);
+        return new SiteLink(endpoints.stream().map(Endpoint::toString).toList(), labels, expireAfter, secrets, force);
     }
 
     private static String pem(String file) {
@@ -133,7 +160,7 @@ final class SiteAddCommand extends SiteCommand.Change {
     /** Returns the first report on this definition that has a result. Only the importer needs a route to the other site. */
     private JsonReader awaitCopy(long revision) {
         String last = "";
-        for (int polls = 0; polls < MAX_POLLS; polls++) {
+        for (int polls = 0; polls < MAX_POLLS && !interrupted; polls++) {
             String value = get(SiteLink.REPORTS + site);
             JsonReader report = new JsonReader(JsonReader.parseObject("the report", value.isEmpty() ? "{}" : value));
             if (report.longNumber("definition") >= revision

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 public final class Permit {
 
     private static final String NODES_DENIED =
-            "Permission denied: a change of a node needs write permission on rollcall/";
+            "Permission denied: a change of a node or of a default needs write permission on rollcall/";
 
     private final Gate gate;
     private final Gate.Request request;

@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.process.Callers.Who;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -150,7 +153,7 @@ class SitesIT {
                 get(200, Who.LOCAL, "/resolve?name=web.service.west.rollcall").contains("\"Status\":3"));
     }
 
-    private void addWest() {
+    private void addWest() throws Exception {
         String add = "site add west --join=" + secure.url(Callers.REMOTE, west)
                 + " --join-cacert=DIR/certs/ca.crt --join-cert=DIR/certs/agent.crt --join-key=DIR/certs/agent.key";
         refused("web", add, "role root");
@@ -159,6 +162,25 @@ class SitesIT {
         assertEquals("", asRoot("kv get rollcall-voters/ --prefix"));
         assertTrue(asRoot(add + " --join-token-file=DIR/token").contains("loopback"));
         refused("root", add + " --join-token-file=DIR/east/web.password", "refuses the link");
+        refused("root", "site add west --join=127.0.0.1:" + west, "--join-cacert");
+        interruptReplacement();
+    }
+
+    /** Ctrl-C comes while the importer waits for an address that never responds. */
+    private void interruptReplacement() throws Exception {
+        String working = asRoot("kv get rollcall-voters/ --prefix");
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            silent.setSoTimeout(60_000);
+            String line = "site add west --user=root --password-file=DIR/east/root.password --endpoints=127.0.0.1:"
+                    + voter + " --join=127.0.0.1:" + silent.getLocalPort();
+            try (RunningCommand command = new RunningCommand(directory, List.of(words(line)));
+                    Socket importer = silent.accept()) {
+                assertTrue(importer.isConnected());
+                command.signal("INT");
+                assertTrue(command.exitCode() != 0 && command.err().contains("nothing is changed"), command::err);
+            }
+        }
+        assertEquals(working, asRoot("kv get rollcall-voters/ --prefix"));
     }
 
     private void lookUp() {

@@ -13,9 +13,11 @@ import org.apiguardian.api.API;
  * @param services the labels of those to copy; none for all
  * @param expireAfter how long the copies outlast the link
  * @param secrets {@code token}, or {@code user} and {@code password}; {@code cacert}, {@code cert} and {@code key} in PEM
+ * @param forced whether the other cluster may have another name than the link
  */
 @API(status = API.Status.INTERNAL)
-public record SiteLink(List<String> join, List<String> services, Duration expireAfter, Map<String, String> secrets) {
+public record SiteLink(
+        List<String> join, List<String> services, Duration expireAfter, Map<String, String> secrets, boolean forced) {
     /** Only root and the voters can read below this prefix. */
     public static final String DEFINITIONS = "rollcall-voters/.sites/";
     /** The importer's reports on its progress. No agent watches them. */
@@ -38,11 +40,13 @@ public record SiteLink(List<String> join, List<String> services, Duration expire
     public static SiteLink decode(String value) {
         JsonReader json = new JsonReader(JsonReader.parseObject("the link", value));
         Duration expireAfter = Duration.ofSeconds(json.number("expireAfterSeconds"));
-        return new SiteLink(json.texts("join"), json.texts("services"), expireAfter, json.textMap("secrets"));
+        return new SiteLink(
+                json.texts("join"), json.texts("services"), expireAfter, json.textMap("secrets"), json.flag("forced"));
     }
 
     public String encode() {
-        String value = withoutSecrets().put("secrets", secrets).encode();
+        String value =
+                withoutSecrets().put("secrets", secrets).put("forced", forced).encode();
         Validation.checkLength("the link with its certificates and services", value, MAX_CHARACTERS);
         return value;
     }
