@@ -1,7 +1,6 @@
 package dev.rollcall.agent.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -114,9 +113,9 @@ public final class LiveWriters implements AutoCloseable {
      * state.
      */
     public void assertAllWritesSucceeded(Collection<Node> members) {
+        Await.until("enough writes for a meaningful test", () -> acknowledged.size() > 200 || !failures.isEmpty());
         close();
         assertEquals(List.of(), List.copyOf(failures), "failures at running members");
-        assertTrue(acknowledged.size() > 200, "too few writes for a meaningful test: " + acknowledged.size());
         Set<Integer> hashes = new HashSet<>();
         long revision = 0; // one for all, because leases can still expire
         for (Node node : members) {
