@@ -46,10 +46,17 @@ public interface Lookup {
         return site(target.site()).observe(target.service(), listener);
     }
 
-    /** Returns the lookup of a site, or of all; this one for the empty text. An unknown site has no instances. */
-    Lookup site(String name);
+    /**
+     * Returns the lookup of a site, or of all; this one for the empty text. In a table, an unknown site has no instances. An
+     * implementation without sites answers for every name itself.
+     */
+    default Lookup site(String name) {
+        return this;
+    }
 
-    SiteDirectory directory();
+    default SiteDirectory directory() {
+        return SiteDirectory.of(SiteDirectory.DEFAULT_NAME);
+    }
 
     /** Returns the lookup whose age a list of this one has: that of a lost site to which the service fails over, or this one. */
     default Lookup oldestOf(ServiceView view) {
