@@ -93,7 +93,7 @@ final class CurrentEndpoints {
         List<Endpoint> known = state.endpoints;
         // Keep the object if the content is equal, so that load balancers keep their position.
         List<Endpoint> next = received.endpoints().equals(known) ? known : received.endpoints();
-        state = new State(
-                next, received.index(), false, !received.stale(), nowNanos - MILLISECONDS.toNanos(received.ageMs()));
+        boolean live = !received.stale() && received.ageMs() == 0;
+        state = new State(next, received.index(), false, live, nowNanos - MILLISECONDS.toNanos(received.ageMs()));
     }
 }

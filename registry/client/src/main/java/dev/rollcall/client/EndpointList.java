@@ -10,7 +10,7 @@ import java.util.List;
  * @param endpoints sorted by id
  * @param index store revision of the last change to the service
  * @param stale whether the agent has no connection to the store
- * @param ageMs time for which it has had none
+ * @param ageMs time for which it has had none, or for which the link to a site of the endpoints has been lost
  * @param json the complete text, in the format of the agent's API
  */
 record EndpointList(List<Endpoint> endpoints, long index, boolean stale, long ageMs, String json) {

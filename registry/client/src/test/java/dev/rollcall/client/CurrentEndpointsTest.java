@@ -73,6 +73,18 @@ class CurrentEndpointsTest {
         assertEquals(60_000, current.ageMs(seconds(106)), "the age that the agent reports");
     }
 
+    @Test
+    void copiesOfALostSiteAgeUntilItsLinkReturns() {
+        String copies =
+                new JsonObject(list(1, false, "a").json()).put("age", 12).encode();
+        current.offer(EndpointList.parse("orders@west", copies), seconds(100));
+        assertEquals(15_000, current.ageMs(seconds(103)));
+        current.disconnected(seconds(104));
+        assertEquals(17_000, current.ageMs(seconds(105)));
+        current.offer(list(1, false, "a"), seconds(106));
+        assertEquals(0, current.ageMs(seconds(107)));
+    }
+
     private int size() {
         List<Endpoint> endpoints = current.get();
         assertNotNull(endpoints);
