@@ -24,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,6 +43,9 @@ final class ClientPorts {
     private final ClientConnections connections;
     private final List<Listener> listeners = new ArrayList<>();
     private final Map<Listener, Future<GrpcServer>> ports = new LinkedHashMap<>();
+
+    /** Addresses that could be bound without being assigned, such as a floating one. No other address may stand in for them. */
+    private final Set<SocketAddress> foreign = ConcurrentHashMap.newKeySet();
 
     /**
      * The addresses of one flag that have the same encryption. The other components are those of {@link GrpcServer#listen}.
@@ -117,6 +121,8 @@ final class ClientPorts {
             for (SocketAddress address : listener.addresses()) {
                 if (address.isDomainSocket()) {
                     UnixSocket.prepare(vertx, Path.of(address.path()));
+                } else if (HostAddress.isUnassigned(address.host())) {
+                    foreign.add(address);
                 }
             }
             await.accept(listen(listener)
@@ -131,7 +137,7 @@ final class ClientPorts {
     void addressChanged(String address) {
         for (Listener old : listeners) {
             List<SocketAddress> replacements = old.addresses().stream()
-                    .filter(at -> at.isInetSocket() && HostAddress.isUnassigned(at.host()))
+                    .filter(at -> at.isInetSocket() && !foreign.contains(at) && HostAddress.isUnassigned(at.host()))
                     .map(at -> SocketAddress.inetSocketAddress(at.port(), address))
                     .toList();
             if (!replacements.isEmpty()) {

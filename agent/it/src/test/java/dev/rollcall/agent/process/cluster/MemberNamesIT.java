@@ -96,6 +96,18 @@ class MemberNamesIT {
         assertFalse(second.log().contains("cannot be resolved"), second::log);
     }
 
+    /** A host can bind an address that none of its interfaces has. Its other addresses may face another network. */
+    @Test
+    void floatingListenAddressOpensNoOtherAddress() throws Exception {
+        network.run("ip", "route", "add", "local", "10.9.7.0/24", "dev", "lo");
+        startVoter(FIRST);
+        String floating = "http://10.9.7.1:2401";
+        AgentProcess client = start("floating", "--join=" + FIRST + ":2379", "--listen-client-urls=" + floating);
+        awaitReady(client, floating);
+        Await.until("it is listed", () -> network.get(url(FIRST) + "/v1/agents").contains("\"client\""));
+        assertFalse(network.get("http://" + FIRST + ":2401/readyz").startsWith("ok"), client::log);
+    }
+
     private static String clientUrl(int number) {
         return "http://127.0.0.1:" + (2400 + number);
     }
