@@ -77,6 +77,11 @@ final class FailoverCommand extends RemoteCommand implements Runnable {
             rules.add(0, new JsonReader(JsonObject.of("failover", result.object("defaultFailover"))));
         }
         printResult(result.source(), table(rules));
+        boolean unused = result.number("localEndpoints") == 0
+                && result.texts("failedOverTo").isEmpty();
+        if (service != null && !sites.isEmpty() && unused) {
+            report("the service has no endpoints at this site: check its name with 'rollcall services'");
+        }
     }
 
     private static String table(List<JsonReader> rules) {

@@ -90,6 +90,14 @@ class SitesIT {
         return response.body();
     }
 
+    private String firstEvent(String path) {
+        var response = plain.later(
+                Who.LOCAL, sidecar, "GET " + path, HttpResponse.BodyHandlers.ofLines(), "Accept", "text/event-stream");
+        try (Stream<String> lines = response.join().body()) {
+            return lines.filter(line -> line.startsWith("data:")).findFirst().orElseThrow();
+        }
+    }
+
     private static String register(String service, String address, String more) {
         return Callers.encoded("PUT /v1/agent/service/register {'Name':'" + service + "','ID':'" + service + address
                 + "','Tags':['primary'],'Port':80,'Address':'" + address + "'" + more + "}");
@@ -229,7 +237,9 @@ class SitesIT {
         refused("web", "failover db --to=west", "403");
         refused("web", "failover --default --to=west", "403");
         refused("web", "failover web --to=wset", "is unknown");
-        asRoot("failover web --to=west");
+        assertTrue(asRoot("failover wbe --to=west").contains("check its name"));
+        asRoot("failover wbe --reset");
+        assertFalse(asRoot("failover web --to=west").contains("check its name"));
         asRoot("split web primary=50");
         asRoot("split web --reset");
         plain.awaitStatus(200, Who.LOCAL, sidecar, "PUT /v1/agent/service/deregister/web198.51.100.1");
@@ -243,7 +253,17 @@ class SitesIT {
                         "/v1/catalog/service/web?filter=primary+in+ServiceTags",
                         "/v1/services/web?filter=primary+in+tags")
                 .forEach(this::expect);
-        assertTrue(get(200, Who.LOCAL, "/v1/catalog/services").contains("web"));
+        for (String path : List.of("/v1/catalog/services", "/v1/health/state/any")) {
+            assertTrue(get(200, Who.LOCAL, path).contains("\"web\""), path);
+            assertFalse(get(200, Who.LOCAL, path + "?dc=east").contains("\"web\""), path);
+        }
+        for (String target : List.of("web", "web?all=true", "web@west", "web@all", "primary.web")) {
+            boolean failsOver = target.equals("web") || target.equals("web?all=true");
+            String path = "/v1/services/" + target;
+            for (String body : List.of(get(200, Who.LOCAL, path), firstEvent(path))) {
+                assertEquals(failsOver, body.contains("\"failedOverTo\":[\"west\"]"), path + ": " + body);
+            }
+        }
         awaitChange(
                 "/v1/health/service/web?tag=primary",
                 "198.51.100.2",

@@ -18,6 +18,7 @@ import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
@@ -75,8 +76,11 @@ record CatalogRoutes(
     void services(RoutingContext context) {
         Catalog catalog = queries.catalog();
         TableQueries.checkFilter(context, CATALOG);
-        // A filter can test any field of an instance, and the shared tags are those of all services.
+        SiteDirectory sites = queries.lookup().directory();
+        String site = CommonParameters.site(context);
+        // A filter can test any field of an instance. The shared tags are those of all services, with their failovers.
         if (TableQueries.hasFilter(context)
+                || (!site.isEmpty() && sites.isOwn(site) && !sites.links().isEmpty())
                 || context.request().params().contains("node-meta")
                 || !ReadScope.of(ApiRequest.of(context)).isOpen()
                 || !catalog.isLocal()) {
@@ -115,11 +119,11 @@ record CatalogRoutes(
     private void sendMatching(RoutingContext context, CatalogView view) {
         Predicate<ServiceEntry> nodeMeta = nodeMeta(context);
         Function<CatalogView, Future<List<Map.Entry<String, SortedSet<String>>>>> matching =
-                some -> queries.matching(context, CATALOG, some.entries().filter(nodeMeta))
+                some -> queries.matching(context, CATALOG, some.entries(context).filter(nodeMeta))
                         .map(entries -> tags(entries.stream()).toList());
         Function<List<ServiceView>, CatalogView> pages = view.pages();
         if (pages == null) {
-            Stream<ServiceEntry> all = view.entries().filter(nodeMeta);
+            Stream<ServiceEntry> all = view.entries(context).filter(nodeMeta);
             queries.select(context, CATALOG, all, found -> queries.send(context, tagsFormat(context), tags(found)));
         } else {
             queries.send(context, new PagedList<>(tagsFormat(context), pages.andThen(matching), this::joined));

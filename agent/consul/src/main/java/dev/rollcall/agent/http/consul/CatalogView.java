@@ -1,11 +1,13 @@
 package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.catalog.Selection;
+import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.agents.Nodes.Agent;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
+import io.vertx.ext.web.RoutingContext;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -60,9 +62,10 @@ record CatalogView(
         return services.paged() ? ofPage : null;
     }
 
-    /** Returns all instances, also those of the sites to which a service fails over. */
-    Stream<ServiceEntry> entries() {
-        return entries(ServiceView::routed, instance -> true);
+    /** Returns all instances. Unless the request names a site, those of the sites to which a service fails over are among them. */
+    Stream<ServiceEntry> entries(RoutingContext context) {
+        boolean failsOver = CommonParameters.site(context).isEmpty();
+        return entries(failsOver ? ServiceView::routed : UnaryOperator.identity(), instance -> true);
     }
 
     /** Selects among the instances of this site, because a node of another one can have the same name. */

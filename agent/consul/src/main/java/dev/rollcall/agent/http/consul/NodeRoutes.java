@@ -204,7 +204,8 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
         Predicate<Node> selected = Node.withMeta(context);
         listAll(context, CHECKS, (view, read) -> {
             Stream<Check> ofNodes = view.newNodes().filter(selected).flatMap(node -> node.checks().stream());
-            return Stream.concat(ofNodes, checks(view.entries().filter(entry -> selected.test(entry.node())), read))
+            return Stream.concat(
+                            ofNodes, checks(view.entries(context).filter(entry -> selected.test(entry.node())), read))
                     .filter(check -> state.equals("any") || check.status().equals(state));
         });
     }

@@ -50,6 +50,8 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -101,8 +103,7 @@ public final class DiscoveryRoutes {
     private final BodyReader bodies = new BodyReader(new BodyMemory(Long.MAX_VALUE), AgentHandlers.MAX_BODY_BYTES);
 
     private final EventEncoder<Selection> listEvents = new EventEncoder<>("services", ResponseBodies::changes);
-    private final EventEncoder<ServiceView> endpointEvents = serviceEvents(false);
-    private final EventEncoder<ServiceView> instanceEvents = serviceEvents(true);
+    private final Map<EventForm, EventEncoder<ServiceView>> serviceEvents = new ConcurrentHashMap<>();
 
     /** @param heartbeatMs interval between heartbeats on an event stream */
     public record Limits(int streams, int lists, long heartbeatMs) {
@@ -133,10 +134,20 @@ public final class DiscoveryRoutes {
         return Stream.concat(Target.PARAMETERS.stream(), Stream.of(parameters)).toList();
     }
 
-    /** @param all whether events contain all instances, or the endpoints only */
-    private EventEncoder<ServiceView> serviceEvents(boolean all) {
-        return new EventEncoder<>(
-                "endpoints", (sent, view, reset) -> ResponseBodies.update(sent, view, reset, all, shownSite()));
+    /**
+     * @param all whether events contain all instances, or the endpoints only
+     * @param namesSite whether the target names a site, so that instances of other sites are no failover
+     */
+    private record EventForm(boolean all, boolean namesSite) {}
+
+    private EventEncoder<ServiceView> newEncoder(EventForm form) {
+        return new EventEncoder<>("endpoints", (sent, view, reset) -> {
+            ListBody<?> body = ResponseBodies.update(sent, view, reset, form.all(), shownSite());
+            if (body != null && !form.namesSite()) {
+                ResponseBodies.addFailover(view, body);
+            }
+            return body;
+        });
     }
 
     private String shownSite() {
@@ -421,7 +432,9 @@ public final class DiscoveryRoutes {
             boolean incomplete = found != null && found.whole().incomplete();
             return Quality.of(lookup, found == null ? lookup : sourceOf(found), incomplete);
         };
-        EventStream<ServiceView> stream = stream(context, all ? instanceEvents : endpointEvents, quality);
+        boolean namesSite = candidates.stream().anyMatch(one -> !one.site().isEmpty());
+        var encoder = serviceEvents.computeIfAbsent(new EventForm(all, namesSite), this::newEncoder);
+        EventStream<ServiceView> stream = stream(context, encoder, quality);
         try {
             stream.open(
                     candidates.get(0).service(),
@@ -471,9 +484,8 @@ public final class DiscoveryRoutes {
     private Iterator<Buffer> encode(Targets.Resolved resolved, ServiceView view, boolean all) {
         ListBody<Instance> body = ResponseBodies.service(view, resolved.view(), all, shownSite());
         Target target = resolved.target();
-        if (target.site().isEmpty()
-                && !view.instances().stream().map(Instance::site).allMatch(String::isEmpty)) {
-            body.put("failedOverTo", resolved.whole().view().failsOverTo());
+        if (target.site().isEmpty()) {
+            ResponseBodies.addFailover(view, body);
         }
         if (!target.isWhole() || lookup.directory().links().containsKey(target.site())) {
             body.put("target", target.toString());

@@ -194,6 +194,15 @@ final class ResponseBodies {
                 response, "instances", view.instances(), one -> traffic.addShare(one, located.apply(record(one))));
     }
 
+    /** Names the other sites in a list whose target names none. */
+    static void addFailover(ServiceView view, ListBody<?> body) {
+        Stream<String> sites = view.instances().stream().map(Instance::site).filter(site -> !site.isEmpty());
+        List<String> others = sites.distinct().sorted().toList();
+        if (!others.isEmpty()) {
+            body.put("failedOverTo", others);
+        }
+    }
+
     private static boolean lookAlike(List<Instance> first, List<Instance> second) {
         IntPredicate same = at -> first.get(at).equals(second.get(at))
                 || InstanceRecord.publicView(first.get(at)).equals(InstanceRecord.publicView(second.get(at)));
