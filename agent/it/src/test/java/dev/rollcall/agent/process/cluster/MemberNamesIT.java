@@ -1,5 +1,6 @@
 package dev.rollcall.agent.process.cluster;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.rollcall.agent.process.AgentProcess;
@@ -105,7 +106,8 @@ class MemberNamesIT {
         AgentProcess client = start("floating", "--join=" + FIRST + ":2379", "--listen-client-urls=" + floating);
         awaitReady(client, floating);
         Await.until("it is listed", () -> network.get(url(FIRST) + "/v1/agents").contains("\"client\""));
-        assertFalse(network.get("http://" + FIRST + ":2401/readyz").startsWith("ok"), client::log);
+        String listeners = network.run("ss", "-Hltn", "sport", "2401");
+        assertEquals(1, listeners.lines().count(), listeners);
     }
 
     private static String clientUrl(int number) {
