@@ -151,7 +151,8 @@ class SitesIT {
                 + get(200, Who.LOCAL, "/v1/sites")
                 + agents.get(1).log()
                 + agents.get(2).log();
-        List.of(token, "PRIVATE KEY", " ERROR ").forEach(text -> assertFalse(readable.contains(text), text));
+        List.of(token, "PRIVATE KEY").forEach(text -> assertFalse(readable.contains(text), text));
+        assertFalse(readable.contains(" ERROR "), () -> readable.substring(readable.indexOf(" ERROR ")));
         assertTrue(asRoot("site remove west").contains("still name west"));
         expect("/v1/services/web");
         assertEquals("", asRoot("kv get rollcall/sites/west/ --prefix"));

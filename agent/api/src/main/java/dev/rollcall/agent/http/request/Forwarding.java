@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Passes queries over all services to a voter, and its responses to the client as fast as that reads them. Thread-safe. */
 public final class Forwarding {
+    /** The header that stands for the parameter {@code dc}, because a voter may know the site under another name. */
+    public static final String OWN_SITE = "X-Rollcall-Own-Site";
+
     private static final long TIMEOUT_MS = 10_000;
     /** A voter without a quorum still responds at once. */
     private static final long OUTAGE_TIMEOUT_MS = 1_000;
@@ -51,6 +54,9 @@ public final class Forwarding {
         HttpServerRequest request = context.request();
         MultiMap headers = MultiMap.caseInsensitiveMultiMap()
                 .add(HttpHeaders.ACCEPT.toString(), request.headers().getAll(HttpHeaders.ACCEPT));
+        if (!request.getParam("dc", "").isEmpty()) {
+            headers.add(OWN_SITE, "true");
+        }
         long timeoutMs =
                 request.params().contains("index") ? BLOCKING_TIMEOUT_MS : outage ? OUTAGE_TIMEOUT_MS : TIMEOUT_MS;
         voter.send(request.method(), uri(request), headers, timeoutMs, sent -> {

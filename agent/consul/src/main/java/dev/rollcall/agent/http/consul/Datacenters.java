@@ -4,6 +4,7 @@ import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.agent.http.consul.query.TableQueries;
 import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.agent.http.request.Forwarding;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.Sites;
@@ -59,8 +60,11 @@ final class Datacenters {
     }
 
     private void route(RoutingContext context, boolean listsAll, Consumer<CatalogRoutes> handler) {
-        String site = CommonParameters.site(context);
         SiteDirectory sites = table.directory();
+        if (!sites.links().isEmpty() && ApiRequest.of(context).hasHeader(Forwarding.OWN_SITE)) {
+            context.request().params().add("dc", sites.own());
+        }
+        String site = CommonParameters.site(context);
         if (sites.isOwn(site) || !sites.knows(site)) {
             CommonParameters.requireDatacenter(context, sites);
             handler.accept(local);
