@@ -400,7 +400,9 @@ class LargeRangeIT {
     @ValueSource(booleans = {false, true})
     void manyClientsReadAtOnce(boolean forwarded) {
         EndpointClient client = connect(forwarded);
-        List<CompletableFuture<Boolean>> reads = IntStream.range(0, 30)
+        // A client agent of this size ends a response if more than 23 wait for their client, which may pause at any
+        // time.
+        List<CompletableFuture<Boolean>> reads = IntStream.range(0, forwarded ? 20 : 30)
                 .mapToObj(i -> onLoop(() -> begin(client, range("big").setLimit(20)))
                         .thenCompose(parts -> drain(parts, part -> {})))
                 .toList();
