@@ -100,7 +100,12 @@ public class ExternalServices {
 
     /** Returns the valid definitions that match, up to twice {@link ExternalService#MAX}, because some may be unchecked. */
     public Future<List<Entry>> matching(Predicate<ExternalService> wanted) {
-        return list(key -> true, wanted);
+        return list(ExternalService.PREFIX, key -> true, wanted);
+    }
+
+    /** Like {@link #matching}, without reading the definitions of other services. */
+    public Future<List<Entry>> ofService(String label) {
+        return list(ExternalService.PREFIX + label + "/", key -> true, one -> true);
     }
 
     /** Returns the definitions with a registered id on a node, in all services. Upper and lower case are the same. */
@@ -109,14 +114,15 @@ public class ExternalServices {
         String stem = "/" + Labels.ofInstance(id, node).replaceFirst("[^-]+$", "");
         String own = "/" + Labels.of(id);
         return list(
+                ExternalService.PREFIX,
                 key -> key.contains(stem) || key.endsWith(own),
                 one -> one.isOn(node) && one.definition().registeredId().equalsIgnoreCase(id));
     }
 
-    private Future<List<Entry>> list(Predicate<String> keys, Predicate<ExternalService> wanted) {
+    private Future<List<Entry>> list(String prefix, Predicate<String> keys, Predicate<ExternalService> wanted) {
         Map<String, Entry> found = new TreeMap<>();
         KeyBudget budget = new KeyBudget(Long.MAX_VALUE, 2 * ExternalService.MAX);
-        return scan(ExternalService.PREFIX, keys, one -> {
+        return scan(prefix, keys, one -> {
                     if (wanted.test(one)) {
                         found.put(one.key(), Entry.of(one));
                         budget.put(one.key(), 0).forEach(found::remove);

@@ -50,15 +50,13 @@ public final class RangeScan {
         return new RangePages(this, range, serializable, FIRST_PAGE_KEYS, MAX_PAGE_KEYS).forEach(pages);
     }
 
-    /** Reads one page. It has fewer keys than the limit of the request if they are too large. */
+    /** Reads one page. It has fewer keys than the limit of the request if they are too large for the memory that is free. */
     public Future<RangeResponse> page(RangeRequest request) {
         CallContext context = request.getLimit() > 1 ? SEVERAL_KEYS : CallContext.INTERNAL;
         return client.call(EtcdMethod.RANGE, request, RangeResponse.parser(), context)
                 .map(RangeScan::shortened)
                 .recover(cause -> {
-                    if (cause instanceof EtcdException error
-                            && error.code() == GrpcStatus.RESOURCE_EXHAUSTED
-                            && request.getLimit() > 1) {
+                    if ((isTooLarge(cause) || EtcdError.TOO_MANY_REQUESTS.matches(cause)) && request.getLimit() > 1) {
                         long fewer = Math.max(1, request.getLimit() / 4);
                         return page(request.toBuilder().setLimit(fewer).build());
                     }

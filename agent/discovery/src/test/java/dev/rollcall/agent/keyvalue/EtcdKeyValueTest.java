@@ -185,6 +185,27 @@ class EtcdKeyValueTest {
         assertTrue(received.stream().allMatch(bytes -> bytes <= 4 << 20), received::toString);
     }
 
+    /** A member refuses a large response while others use its memory for reads, but not a small one. */
+    @Test
+    void scanReadsSmallerPagesFromABusyMember() {
+        fill(300);
+        Backend busy = new Backend() {
+            @Override
+            public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
+                return upstream.unary(method, request, context)
+                        .compose(response -> response.length > 1_000
+                                ? Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception())
+                                : Future.succeededFuture(response));
+            }
+
+            @Override
+            public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
+                return upstream.open(method, context, sink);
+            }
+        };
+        assertEquals(300, ServerFixture.await(storeOn(busy).list("p/")).pairs().size());
+    }
+
     @Test
     void listsOnlyKeysWithPrefix() {
         put("a", "");

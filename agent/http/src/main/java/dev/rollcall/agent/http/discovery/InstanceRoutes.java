@@ -327,8 +327,8 @@ public final class InstanceRoutes {
 
     private Future<JsonObject> list(RoutingContext context) {
         String service = context.request().getParam("service");
-        return external.services()
-                .matching(one -> service == null || one.service().equals(Labels.of(service)))
+        ExternalServices stored = external.services();
+        return (service == null ? stored.matching(one -> true) : stored.ofService(Labels.of(service)))
                 .compose(all -> ReadScope.of(ApiRequest.of(context)).filter(all, ExternalServices.Entry::service))
                 .map(readable -> readable.stream().map(InstanceRoutes::encode).toList())
                 .map(list -> JsonObject.of("instances", list));
