@@ -3,6 +3,7 @@ package dev.rollcall.agent.process.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
@@ -10,8 +11,11 @@ import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.net.URI;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -64,13 +68,20 @@ class RestartWithoutQuorumIT {
     }
 
     /**
-     * Kills all agents as soon as every voter lists this number of endpoints, when the last change has just been committed.
+     * Kills all agents when the last change has just been committed: every voter lists this number of endpoints, and the first has
+     * noted that in the file {@code progress}, which it writes in the background.
      */
-    private static long killAllAfter(TestCluster cluster, int endpoints) {
+    private long killAllAfter(TestCluster cluster, int endpoints) throws Exception {
         for (int i = 0; i < TestCluster.VOTERS; i++) {
             int voter = i;
             Await.until("registered at " + cluster.agent(i), () -> endpoints(cluster, voter) == endpoints);
         }
+        double applied =
+                new AgentMonitor(URI.create(cluster.url(0)).getPort()).metric("etcd_server_proposals_applied_total");
+        Path progress = directory.resolve("n0/progress");
+        Await.until(
+                "the progress is noted",
+                () -> ByteBuffer.wrap(Files.readAllBytes(progress)).getLong() >= applied);
         for (int i = 0; i < cluster.size(); i++) {
             cluster.agent(i).kill();
         }
