@@ -624,6 +624,8 @@ class OwnershipIT {
         callers.awaitStatus(200, Who.LOCAL, ports.get(4), "GET /livez");
         start("sidecar", sidecar, "--join=127.0.0.1:" + ports.get(4));
         callers.awaitStatus(200, Who.LOCAL, sidecar, "GET /v1/agent");
+        // Until the other agent has responded, this one has reached nothing.
+        callers.awaitStatus(503, Who.ANONYMOUS, sidecar, "GET /debug/config");
         expect(503, Who.ANONYMOUS, sidecar, "GET /debug/config");
     }
 }
