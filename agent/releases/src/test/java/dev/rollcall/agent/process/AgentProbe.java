@@ -101,7 +101,8 @@ final class AgentProbe {
             String text = step.replace("$ROLE", role).replace("$ID", id).replace("$DIR", directory.toString());
             String[] words = step.split(" ", 3);
             if (words[0].equals("RUN")) {
-                JarCommands.Result result = commands.run(text.substring(4).replace("$URL", url));
+                JarCommands.Result result =
+                        commands.standardOutput(text.substring(4).replace("$URL", url));
                 // doctor exits with 1 after a report of problems.
                 if (result.exit() == 0 || result.output().startsWith("[{")) {
                     add(role + " " + step, result.output());

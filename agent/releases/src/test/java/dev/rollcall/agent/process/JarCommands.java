@@ -47,6 +47,16 @@ final class JarCommands {
     }
 
     Result run(String line, Map<String, String> environment) throws ReflectiveOperationException {
+        return run(line, environment, true);
+    }
+
+    /** Returns the standard output alone. A slow command reports its progress on the other stream. */
+    Result standardOutput(String line) throws ReflectiveOperationException {
+        return run(line, Map.of(), false);
+    }
+
+    private Result run(String line, Map<String, String> environment, boolean withErrors)
+            throws ReflectiveOperationException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(bytes, true, UTF_8);
         ToIntFunction<Object> agent = config -> {
@@ -64,7 +74,7 @@ final class JarCommands {
         Thread.currentThread().setContextClassLoader(loader);
         try {
             Object exit = run.invoke(
-                    create.newInstance(environment, out, out, agent),
+                    create.newInstance(environment, out, withErrors ? out : systemErr, agent),
                     List.of(line.strip().split(" +", -1)));
             return new Result((Integer) exit, bytes.toString(UTF_8));
         } finally {

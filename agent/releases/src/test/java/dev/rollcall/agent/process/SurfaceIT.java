@@ -28,6 +28,10 @@ class SurfaceIT {
     private static final Path DATA = Release.CHECKOUT.resolve("agent/releases/src/test/resources/surface");
     private static final String SEPARATOR = " =>";
 
+    /** The metrics that docs/native.md lists as missing. No release has a native executable. */
+    private static final String JVM_METRICS =
+            "\\w+ metric jvm_(buffer_|classes_|threads_states_|gc_memory_|gc_\\w+_data_size_).*";
+
     private Set<String> commands;
     private FlagProbe flags;
     private Map<String, Set<String>> responses;
@@ -104,6 +108,7 @@ class SurfaceIT {
                 }
             }
         }
+        missing.removeIf(name -> NativeExecutable.UNDER_TEST && name.matches(JVM_METRICS));
         assertNothingMissing(release, missing);
     }
 
