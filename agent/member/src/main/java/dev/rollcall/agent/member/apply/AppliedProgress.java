@@ -57,6 +57,10 @@ public final class AppliedProgress {
 
     public void start(RevisionNotifier log, ReplicatedState state) {
         log.onPublished(() -> {
+            // Data without an age is not served, and a new member can be killed before its first check.
+            if (upToDateAtMs == 0 && isUpToDate()) {
+                upToDateAtMs = System.currentTimeMillis();
+            }
             applied = new Applied(state.applied(), state.appliedTerm());
             write();
         });
