@@ -341,6 +341,7 @@ final class HeldServices {
         public void confirmed() {
             if (audited == this) {
                 audited = null;
+                services.values().forEach(held -> held.feed.mirror.identifyLike(feed.mirror));
                 HeldServices.this.extend(feed.currentNanos());
             }
             refreshSoon();

@@ -20,10 +20,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A mirror and a lease keeper on the in-memory store, with a virtual clock. */
 class KeyMirrorTest {
@@ -93,6 +96,22 @@ class KeyMirrorTest {
         store.put("k/c", "later");
         loop.pass(1_000);
         assertEquals(Map.of("k/b", "new", "k/c", "later"), content.values);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void partNoticesThatTheOtherHistoryHasDeletedAnotherKey(boolean changedLater) {
+        fill(10);
+        Runnable backup = store.backup();
+        store.delete("k/0");
+        KeyMirror.ofPart(loop, StoreSource.ofPrefix(store, "k/"), content, content::load)
+                .start();
+        loop.pass(1_000);
+        store.restore(backup);
+        store.delete("k/1");
+        store.put(changedLater ? "k/9" : "other", "later");
+        loop.pass(3_000);
+        assertEquals(Set.copyOf(store.keys("k/")), content.values.keySet());
     }
 
     @Test

@@ -397,6 +397,20 @@ class OnDemandTableTest {
         assertTrue(value(table.find("s2")).view().index() <= store.revision() + 1);
     }
 
+    @Test
+    void heldServicesAreNotListedAgainAtAStoreWithTheSameId() {
+        store.identified();
+        fill(0, MANY);
+        start();
+        IntStream.range(0, 10).forEach(i -> ids("s" + i));
+        clock.advance(ofSeconds(11));
+        int listings = store.listings();
+        store.dropWatches();
+        clock.advance(ofSeconds(10));
+        assertFalse(table.isOutdated());
+        assertEquals(listings, store.listings());
+    }
+
     static LongStream seeds() {
         long first = Long.getLong("test.seed", 1) * 1_000;
         return LongStream.range(first, first + Integer.getInteger("onDemand.runs", 30));

@@ -132,6 +132,11 @@ public final class KeyMirror<C> {
     private boolean verified;
     /** Whether a probe of a mirror {@link #ofPart} is due or running. */
     private boolean probing;
+    /**
+     * Whether a mirror {@link #ofPart} lists again when its watch has caught up. Two histories of a quiet range may differ only
+     * in which keys were deleted, which nothing but the id of the store or a list shows.
+     */
+    private boolean unproven;
 
     private boolean closed;
     private volatile long currentNanos;
@@ -252,6 +257,13 @@ public final class KeyMirror<C> {
         }
     }
 
+    /** Takes the id of the store, which a list does not tell, from a mirror on the same watch stream that has just audited it. */
+    public void identifyLike(KeyMirror<C> audited) {
+        if (verified && storeId == 0) {
+            storeId = audited.storeId;
+        }
+    }
+
     /** Lists the keys again, unless a list is being read or is due anyway. */
     public void relist() {
         if (revision != 0) {
@@ -303,6 +315,7 @@ public final class KeyMirror<C> {
             revision = at;
             auditedRevision = 0;
             storeId = 0;
+            unproven = false;
             watch(mode == Mode.PART || mode == Mode.AUDITED_KEYS);
             load.complete(at);
             failure = null;
@@ -329,10 +342,13 @@ public final class KeyMirror<C> {
         long askedNanos = loop.nanoTime();
         Expectation expected = fingerprint.ofCurrentRange();
         await(source.sample(expected.query()), sample -> {
+            unproven |= (storeId == 0 || sample.storeId() == 0) && fingerprint.keys() > 0;
             if (isReplaced(sample, revision)) {
                 replaced();
             } else if (sample.keys() == Sample.UNKNOWN || fingerprint.isBlind() || !expected.isMetBy(sample)) {
                 resumeWithChanges();
+            } else if (unproven) {
+                restart();
             } else {
                 revision = sample.revision();
                 storeId = sample.storeId();
@@ -487,7 +503,11 @@ public final class KeyMirror<C> {
             boolean met = expected.isMetBy(sample);
             if (isReplaced(sample, reached) || (!met && sample.revision() == reached)) {
                 replaced();
-            } else if (met || revision >= sample.revision()) {
+            } else if (!met && revision < sample.revision()) {
+                behind(new Awaited(sample.revision(), askedNanos));
+            } else if (unproven) {
+                restart();
+            } else {
                 if (audit) {
                     auditNanos = askedNanos + TimeUnit.MILLISECONDS.toNanos(fingerprint.keys() * AUDIT_MS_PER_KEY);
                     auditedRevision = revision == reached && sample.keys() != Sample.UNKNOWN ? sample.revision() : 0;
@@ -500,8 +520,6 @@ public final class KeyMirror<C> {
                     scheduleProbe(askedNanos);
                 }
                 confirm(askedNanos);
-            } else {
-                behind(new Awaited(sample.revision(), askedNanos));
             }
         });
     }
