@@ -82,6 +82,7 @@ public class PowerLossIT {
             disk = record(node);
             cluster.start("n1");
             write(cluster, node, disk, acknowledged);
+            awaitTruncation(node);
             assertEquals(0, node.process.terminate());
             node.start("new", List.of(node));
             cluster.awaitServing(node);
@@ -288,6 +289,18 @@ public class PowerLossIT {
             long revision = store.put("key" + i % 40, ("value " + i + " ").repeat(1 + i % 50));
             acknowledged.add(new Acknowledged(Files.size(disk.trace()), revision));
         }
+    }
+
+    /** A fast member finishes the writes first. SQLite cannot open a file of another mount namespace, so it reads a copy. */
+    private void awaitTruncation(Node node) {
+        Await.until("the log is truncated", () -> {
+            for (String file : List.of("log.db", "log.db-wal")) {
+                Files.write(
+                        node.data.resolve(file),
+                        Files.readAllBytes(disks.get(0).root().resolve(file)));
+            }
+            return node.firstIndex() > 1;
+        });
     }
 
     private static long revisionBefore(long end, List<Acknowledged> acknowledged) {
