@@ -60,6 +60,7 @@ final class InstanceReconciler implements SharedLease.Holder {
     private @Nullable AgentIdentity conflictingAgent;
     private @Nullable String refusal;
     private @Nullable InstanceRequest appliedRequest;
+    private long adoptedRevision;
     private final List<Promise<Long>> waiters = new ArrayList<>(0);
     /** Whether the last step has left nothing to do. */
     private boolean settled;
@@ -343,6 +344,14 @@ final class InstanceReconciler implements SharedLease.Holder {
         if (conflictingAgent != null) {
             conflictingAgent = null;
             shared.owner().conflictChanged();
+        }
+        // While no agent is elected, several checkers may write, so the override in the record counts.
+        boolean standsIn = shared.conditions().get().stream().anyMatch(fence -> fence.modRevision() == 0);
+        if (stored != null && standsIn && adoptedRevision != storedRevision()) {
+            adoptedRevision = storedRevision();
+            appliedRequest = null;
+            desired.modes().takeOver(stored);
+            return step();
         }
         Pair record = stored == null ? null : keys.instance().pair();
         InstanceRequest request = record == null ? null : InstanceRequest.in(record.value());

@@ -143,6 +143,26 @@ class ExternalServicesTest {
     }
 
     @Test
+    void standInKeepsTheOverrideFromATermThatItHasMissed() throws IOException {
+        Agent standIn = cluster.start("stand-in");
+        standIn.checker.start(new KeyValue.Compare(ELECTION, 0));
+        register(standIn, tagged("db", "d1", 0));
+        probesFind(Outcome.PASS);
+        standIn.pause();
+        Agent elected = elect("elected");
+        InstanceOverride drain = InstanceOverride.drain(new InstanceOverride.Origin("", "", "", cluster.now(), null));
+        elected.get(agent ->
+                agent.requests.override("db", "d1", new OverrideChange(drain, Set.of(), "", ""), cluster.writer));
+        elected.pause();
+        cluster.store.delete(ELECTION);
+        long drained = cluster.store.revision();
+        standIn.resume();
+        cluster.advance(ofSeconds(10));
+        assertEquals(Status.DRAINING, status());
+        assertEquals(List.of(), cluster.changesAfter(drained));
+    }
+
+    @Test
     void changedRegistrationKeepsAnOpenRequest() throws IOException {
         Agent checker = elect("checker");
         Agent other = cluster.start("other");
