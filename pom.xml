@@ -65,16 +65,17 @@
     <test.jvmArgs />
     <!-- Unit tests are too short for the second JIT compiler: without it they need half of the CPU time. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
-    <!-- The one seed of all random tests. By default it is the start of the build: day of the year and time. -->
-    <maven.build.timestamp.format>DHHmmss</maven.build.timestamp.format>
-    <test.seed>${maven.build.timestamp}</test.seed>
-    <!-- Which classes marked LongTest run: none, rotation (those of every CI run, and the tenth that the seed selects) or all. -->
-    <test.long>none</test.long>
-    <test.mutants>2</test.mutants>
+    <!-- The one seed of all random tests. Only the suite "explore" changes it. -->
+    <test.seed>1</test.seed>
+    <!-- Whether process tests run in their long form. -->
+    <test.full>false</test.full>
+    <!-- Process tests, and unit tests with this tag, run only if they are named, or with -Pfull. .ci/tests has their suites. -->
+    <skipITs>true</skipITs>
+    <test.excluded>slow</test.excluded>
     <sim.runs>4</sim.runs>
     <!-- Warnings are errors; -Dwarnings.fail=-g turns that off while working. -->
     <warnings.fail>-Werror</warnings.fail>
-    <!-- Error Prone takes two thirds of a compilation. It checks the tests in .ci/run and with -Pfull. -->
+    <!-- Error Prone takes two thirds of a compilation. It checks the tests in the gate and with -Pfull. -->
     <errorprone.excluded>.*/(generated-sources|src/test)/.*</errorprone.excluded>
   </properties>
 
@@ -574,12 +575,11 @@
           <version>3.5.6</version>
           <configuration>
             <argLine>-XX:+UseSerialGC -Xmx1g ${test.jit} ${test.jvmArgs}</argLine>
-            <forkCount>2</forkCount>
+            <excludedGroups>${test.excluded}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <java.io.tmpdir>${project.build.directory}</java.io.tmpdir>
               <test.seed>${test.seed}</test.seed>
-              <test.mutants>${test.mutants}</test.mutants>
               <sim.runs>${sim.runs}</sim.runs>
               <!-- The rules look at names alone: no need to read the classes of the JDK and of libraries. -->
               <archunit.resolveMissingDependenciesFromClassPath>false</archunit.resolveMissingDependenciesFromClassPath>
@@ -595,7 +595,7 @@
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <test.seed>${test.seed}</test.seed>
-              <test.long>${test.long}</test.long>
+              <test.full>${test.full}</test.full>
             </systemPropertyVariables>
           </configuration>
           <executions>
@@ -659,31 +659,6 @@
                   </excludes>
                 </dependencyConvergence>
               </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-antrun-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>print-seed</id>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <phase>test</phase>
-            <inherited>false</inherited>
-            <configuration>
-              <target xmlns:unless="ant:unless">
-                <condition property="no.tests">
-                  <or>
-                    <istrue value="${skipTests}" />
-                    <istrue value="${maven.test.skip}" />
-                  </or>
-                </condition>
-                <echo level="info" unless:set="no.tests">Seed of the tests: ${test.seed} (repeat with -Dtest.seed=${test.seed})</echo>
-              </target>
             </configuration>
           </execution>
         </executions>
@@ -779,16 +754,6 @@
               </execution>
             </executions>
           </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-antrun-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>print-seed</id>
-                <phase>none</phase>
-              </execution>
-            </executions>
-          </plugin>
         </plugins>
       </build>
     </profile>
@@ -859,11 +824,67 @@
       </build>
     </profile>
     <profile>
-      <!-- All long tests and all mutants: an hour and a half on two cores. -->
+      <!-- Runs tests on the classes and jars of the last build, without building them again. -->
+      <id>prebuilt</id>
+      <properties>
+        <test>none</test>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+        <enforcer.skip>true</enforcer.skip>
+        <protobuf.skip>true</protobuf.skip>
+        <maven.antrun.skip>true</maven.antrun.skip>
+        <mdep.skip>true</mdep.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-resources-plugin</artifactId>
+            <configuration>
+              <skip>true</skip>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <skipMain>true</skipMain>
+              <skip>true</skip>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>named-unit-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <test.excluded />
+      </properties>
+    </profile>
+    <profile>
+      <id>named-process-tests</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <skipITs>false</skipITs>
+        <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- All tests, or the named ones, in their long form. All of them take hours. -->
       <id>full</id>
       <properties>
-        <test.long>all</test.long>
-        <test.mutants>1000</test.mutants>
+        <test.full>true</test.full>
+        <skipITs>false</skipITs>
+        <test.excluded />
         <sim.runs>100</sim.runs>
         <errorprone.excluded>.*/generated-sources/.*</errorprone.excluded>
       </properties>

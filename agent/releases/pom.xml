@@ -147,13 +147,11 @@
             </goals>
             <phase>verify</phase>
             <configuration>
-              <skip>${skipTests}</skip>
               <mainClass>dev.rollcall.build.SkippedTests</mainClass>
               <classpathScope>test</classpathScope>
               <arguments>
                 <argument>${project.basedir}/../..</argument>
-                <argument>${test.seed}</argument>
-                <argument>${test.long}</argument>
+                <argument>${maven.build.timestamp}</argument>
                 <argument>${project.build.directory}/skipped-tests.txt</argument>
               </arguments>
             </configuration>

@@ -49,7 +49,7 @@ class OneSeedTest {
     }
 
     /** Does not enter the directories that change while a build runs. */
-    private static Stream<Path> sources(File file) {
+    static Stream<Path> sources(File file) {
         File[] children = file.listFiles(child -> !List.of("target", ".git").contains(child.getName()));
         return children == null ? Stream.of(file.toPath()) : Stream.of(children).flatMap(OneSeedTest::sources);
     }

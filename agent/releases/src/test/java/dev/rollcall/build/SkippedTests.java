@@ -7,6 +7,7 @@ import static java.util.stream.Collectors.joining;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -29,52 +30,39 @@ public final class SkippedTests {
 
     private SkippedTests() {}
 
-    /** Arguments: the root of the checkout, {@code test.seed}, {@code test.long}, and a file for a copy of the output. */
+    /** Arguments: the root of the checkout, the start of the build, and a file for a copy of the output. */
     public static void main(String[] args) throws Exception {
-        List<String> lines = new ArrayList<>(summary(Path.of(args[0]).normalize(), args[1]));
-        switch (args[2]) {
-            case "none" -> lines.add("Long tests are not part of this build: .ci/run runs a sample, -Pfull runs all.");
-            case "rotation" -> lines.add("Long tests rotate: this seed and the next nine cover all.");
-            default -> {}
-        }
-        lines.add("Seed of the tests: " + args[1]);
-        Files.write(Path.of(args[3]), lines);
+        List<String> lines = summary(Path.of(args[0]).normalize(), Instant.parse(args[1]));
+        Files.write(Path.of(args[2]), lines);
         lines.forEach(System.out::println);
     }
 
-    /** Reports with another seed are left over from other builds, and are ignored. */
-    static List<String> summary(Path root, String seed) throws IOException, ParserConfigurationException, SAXException {
+    /** Reports from before the start are left over from other builds, and are ignored. */
+    static List<String> summary(Path root, Instant start)
+            throws IOException, ParserConfigurationException, SAXException {
         List<Skip> skips = new ArrayList<>();
-        for (Path report : find(root, ".*(surefire|failsafe)-reports.TEST-.*\\.xml")) {
-            skips.addAll(skipsOfReport(report, seed));
+        for (Path report : find(root, ".*(surefire|failsafe)-reports.TEST-.*\\.xml", start)) {
+            skips.addAll(skipsOfReport(report));
         }
-        for (Path aborted : find(root, ".*target.aborted.*\\.txt")) { // written by AbortedContainers
+        for (Path aborted : find(root, ".*target.aborted.*\\.txt", start)) { // written by AbortedContainers
             List<String> fields = Files.readAllLines(aborted);
-            if (fields.get(0).equals(seed)) {
-                skips.add(Skip.of(fields.get(1), fields.get(2)));
-            }
+            skips.add(Skip.of(fields.get(0), fields.get(1)));
         }
-        List<String> lines = new ArrayList<>(List.of("Skipped tests: " + skips.size()));
+        List<String> lines = new ArrayList<>();
         skips.stream()
                 .collect(groupingBy(Skip::reason, TreeMap::new, groupingBy(Skip::type, TreeMap::new, counting())))
                 .forEach((reason, types) -> lines.add(types.entrySet().stream()
                         .map(type -> type.getKey() + " (" + type.getValue() + ")")
-                        .collect(joining(", ", "  skipped: ", ": " + reason))));
+                        .collect(joining(", ", "tests: skipped: ", ": " + reason))));
         return lines;
     }
 
-    private static List<Skip> skipsOfReport(Path report, String seed)
+    private static List<Skip> skipsOfReport(Path report)
             throws IOException, ParserConfigurationException, SAXException {
         Element suite = DocumentBuilderFactory.newDefaultInstance()
                 .newDocumentBuilder()
                 .parse(report.toFile())
                 .getDocumentElement();
-        boolean current = elements(suite, "property").stream()
-                .anyMatch(property -> property.getAttribute("name").equals("test.seed")
-                        && property.getAttribute("value").equals(seed));
-        if (!current) {
-            return List.of();
-        }
         // A disabled test has a message. An aborted one has the stack trace of its assumption.
         return elements(suite, "skipped").stream()
                 .map(skipped ->
@@ -83,9 +71,12 @@ public final class SkippedTests {
                 .toList();
     }
 
-    private static List<Path> find(Path root, String pattern) throws IOException {
-        try (Stream<Path> files =
-                Files.find(root, 5, (file, attributes) -> file.toString().matches(pattern))) {
+    private static List<Path> find(Path root, String pattern, Instant start) throws IOException {
+        try (Stream<Path> files = Files.find(
+                root,
+                5,
+                (file, attributes) -> file.toString().matches(pattern)
+                        && !attributes.lastModifiedTime().toInstant().isBefore(start))) {
             return files.toList();
         }
     }

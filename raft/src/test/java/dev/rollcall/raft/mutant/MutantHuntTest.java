@@ -7,21 +7,22 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the simulator against mutants until each is detected, and prints a table of the results. A build takes
- * {@code -Dtest.mutants} mutants, and the next {@code -Dtest.seed} takes the following ones. {@code -Dmutant=<pattern>} selects mutants by name, and
+ * Runs the simulator against mutants until each is detected, and prints a table of the results.
+ * {@code -Dmutant=<pattern>} selects mutants by name, and
  * {@code -Dmutant.from=<seed>} changes the first seed.
  */
+@Tag("slow")
 class MutantHuntTest {
     /** @param kill failure message of the simulator, null if the mutant was not detected */
     private record Outcome(
@@ -39,9 +40,6 @@ class MutantHuntTest {
                     kill);
         }
     }
-
-    /** A seed takes half a second. A sample omits mutants that need more seeds. */
-    private static final int MAX_SAMPLE_SEEDS = 100;
 
     @TempDir
     Path directory;
@@ -76,20 +74,8 @@ class MutantHuntTest {
     private static List<Mutant> selected() throws IOException {
         List<Mutant> all = new ArrayList<>(Mutant.all());
         String pattern = System.getProperty("mutant", "");
-        if (!pattern.isEmpty()) {
-            all.removeIf(mutant -> !mutant.name().matches(".*(" + pattern + ").*"));
-            return all;
-        }
-        long seed = Long.getLong("test.seed", 1);
-        int count = Integer.getInteger("test.mutants", all.size());
-        if (count < all.size()) {
-            all.removeIf(mutant -> mutant.seeds() > MAX_SAMPLE_SEEDS);
-        }
-        Collections.rotate(all, -Math.floorMod(seed, all.size()) * count);
-        List<Mutant> sample = all.subList(0, Math.min(all.size(), count));
-        System.out.println(sample.size() + " of " + all.size() + " mutants (repeat with -Dtest.seed=" + seed
-                + ", all with -Pfull)");
-        return sample;
+        all.removeIf(mutant -> !mutant.name().matches(".*(" + pattern + ").*"));
+        return all;
     }
 
     private Outcome run(Mutant mutant) throws Exception {

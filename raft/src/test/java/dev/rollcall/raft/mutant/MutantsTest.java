@@ -10,10 +10,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that all mutants apply and compile, and that the unmodified code passes the simulator. */
+@Tag("slow")
 class MutantsTest {
     @TempDir
     Path directory;

@@ -10,12 +10,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates clusters with faults. Each seed runs twice, and both runs must produce the same events. {@code -Dsim.seed=}
  * selects a seed, {@code -Dsim.runs=} sets the number of new ones, which derive from {@code -Dtest.seed}.
  */
+@Tag("slow")
 class SimulatorTest {
     /** Together these seeds produce almost every kind of event. In the last, the leader is removed after the faults. */
     private static final long[] PINNED = LongStream.concat(

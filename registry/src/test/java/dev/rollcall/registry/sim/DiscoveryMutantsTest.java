@@ -5,30 +5,25 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import dev.rollcall.raft.mutant.Mutant;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The simulator has to detect each defect in {@code src/test/mutants}. */
+@Tag("slow")
 class DiscoveryMutantsTest {
     private static final Set<Long> CHECKED_SEEDS = new HashSet<>();
 
-    /** One of these takes as long as several mutants of Raft, so a build has a fifth of {@code -Dtest.mutants}, rotating by its seed. */
     static Stream<Named<Mutant>> mutants() throws IOException {
-        List<Mutant> all = new ArrayList<>(Mutant.all());
-        int count = Math.min(all.size(), Math.max(1, Integer.getInteger("test.mutants", Integer.MAX_VALUE) / 5));
-        Collections.rotate(all, -Math.floorMod(Long.getLong("test.seed", 1), all.size()) * count);
-        return all.stream().limit(count).map(mutant -> Named.of(mutant.name(), mutant));
+        return Mutant.all().stream().map(mutant -> Named.of(mutant.name(), mutant));
     }
 
     @Test

@@ -7,20 +7,24 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Simulates discovery with faults. {@code -Dsim.seed=} selects a seed. New seeds derive from {@code -Dtest.seed}: a few,
  * or as many as fit into {@code -Dsim.minutes=}.
  */
+@Tag("slow")
 class DiscoverySimulatorTest {
     private static final int FEW_RUNS = 4;
 
-    @Test
-    void seedRepeats() {
-        for (long seed = 1; seed <= 2; seed++) {
-            assertEquals(SeedRun.run(seed).trace(), SeedRun.run(seed).trace(), "two runs of seed " + seed + " differ");
-        }
+    /** A seed that has failed is added here. */
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2})
+    void pinnedSeeds(long seed) {
+        assertEquals(SeedRun.run(seed).trace(), SeedRun.run(seed).trace(), "two runs of seed " + seed + " differ");
     }
 
     @Test

@@ -29,11 +29,13 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Two importers of one source and the agent that ends abandoned imports, on the simulated store and network. */
+@Tag("slow")
 class ImportSimulatorTest {
     private static final Duration EXPIRY = Duration.ofMinutes(10);
     private static final Vertx VERTX = Vertx.vertx();

@@ -28,11 +28,13 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Three sites that import each other, on simulated stores and networks. */
+@Tag("slow")
 class SitesSimulatorTest {
     private static final Vertx VERTX = Vertx.vertx();
     private static final String WEB = ServiceRules.key("web");

@@ -19,11 +19,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Changes files without a hash at random. Each is refused with a message, or gives a state on which a member can run. */
+@Tag("slow")
 class EtcdSnapshotFuzzTest {
     private static final long SEED = Long.getLong("test.seed", 1);
     private static final int ROUNDS = Integer.getInteger("fuzz.rounds", 1_500);

@@ -14,10 +14,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills a writing process repeatedly and checks that all acknowledged entries are recovered. */
+@Tag("slow")
 class CrashTest {
     private static final int ROUNDS = 10;
 

@@ -11,7 +11,7 @@ import org.junit.platform.launcher.TestIdentifier;
 
 /**
  * Records assumptions that fail in a {@code BeforeAll} method, a test factory or a source of arguments, which Surefire does not
- * report. Each becomes a file in {@code target/aborted} with the seed, the class and the reason, for the list of skipped tests.
+ * report. Each becomes a file in {@code target/aborted} with the class and the reason, for the list of skipped tests.
  */
 public final class AbortedContainers implements TestExecutionListener {
     @Override
@@ -23,9 +23,7 @@ public final class AbortedContainers implements TestExecutionListener {
                 String type = container.getUniqueIdObject().getSegments().get(1).getValue();
                 String reason = result.getThrowable().map(Throwable::getMessage).orElse("");
                 Files.createDirectories(file.getParent());
-                Files.write(file, List.of(Long.toString(TestBuild.SEED), type, reason));
-            } else {
-                Files.deleteIfExists(file); // from an earlier build with the same seed
+                Files.write(file, List.of(type, reason));
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 final class ClassArchive {
     /** The JVM options that use the archive. */
     static final List<String> OPTIONS = NativeExecutable.UNDER_TEST
-                    || System.getProperty("test.long") == null
-                    || System.getProperty("it.test") != null
+                    || System.getProperty("test.full") == null
+                    || System.getProperty("it.test", "").matches("[^,*]+")
             ? List.of()
             : List.of("-XX:SharedArchiveFile=" + findOrCreate());
 

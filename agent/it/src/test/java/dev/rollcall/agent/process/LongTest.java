@@ -5,16 +5,14 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Marks a test class that takes long, for example because it breaks disks or waits for timeouts. {@link LongTestSample} selects
- * the classes of a build.
+ * Marks a test class that takes long, for example because it breaks disks or waits for timeouts. It has the machine to
+ * itself, while other process tests run two at a time.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("long")
-@ExtendWith(RequiredTests.class)
 public @interface LongTest {
     /** Approximate duration on two cores; of the short form if the class runs {@link #always}. */
     int seconds();

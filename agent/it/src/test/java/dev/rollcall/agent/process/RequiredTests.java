@@ -5,12 +5,11 @@ import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.opentest4j.TestAbortedException;
 
-/** Fails a {@link LongTest} that belongs to every CI run, if CI would skip it. */
+/** Fails a test that would be skipped, if {@link TestBuild#CI} is set. JUnit applies this extension to all process tests. */
 public final class RequiredTests implements TestExecutionExceptionHandler, LifecycleMethodExecutionExceptionHandler {
     @Override
     public void handleTestExecutionException(ExtensionContext context, Throwable thrown) throws Throwable {
-        LongTest mark = context.getRequiredTestClass().getAnnotation(LongTest.class);
-        if (thrown instanceof TestAbortedException && TestBuild.CI && mark != null && mark.always()) {
+        if (thrown instanceof TestAbortedException && TestBuild.CI) {
             throw new AssertionError("CI must run this test. " + thrown.getMessage(), thrown);
         }
         throw thrown;

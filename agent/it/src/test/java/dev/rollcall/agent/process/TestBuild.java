@@ -2,17 +2,14 @@ package dev.rollcall.agent.process;
 
 /** The settings that all tests of a build share. */
 public final class TestBuild {
-    /** The seed of every random choice. Maven prints it, and {@code -Dtest.seed} repeats it. */
+    /** The seed of every random choice: {@code -Dtest.seed}. */
     public static final long SEED = Long.getLong("test.seed", 1);
 
-    /** Whether all long tests run, each in its long form: {@code -Pfull}. */
-    public static final boolean FULL = "all".equals(System.getProperty("test.long"));
+    /** Whether tests run in their long form, as in the suites: {@code -Pfull}. */
+    public static final boolean FULL = Boolean.getBoolean("test.full");
 
-    /** Whether the tests of every CI run fail if they cannot run, instead of being skipped. */
+    /** Whether a test fails if it cannot run, instead of being skipped. */
     public static final boolean CI = Boolean.getBoolean("test.ci");
-
-    /** Whether only the {@link Smoke} tests run, long ones included. */
-    public static final boolean SMOKE = Boolean.getBoolean("test.smoke");
 
     private TestBuild() {}
 

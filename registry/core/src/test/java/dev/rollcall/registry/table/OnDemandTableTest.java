@@ -35,6 +35,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -419,6 +420,7 @@ class OnDemandTableTest {
     /** The registry grows and shrinks around the limit, between faults. */
     @ParameterizedTest
     @MethodSource("seeds")
+    @Tag("slow")
     void lookupsAreRightAfterAnyHistory(long seed) {
         Random random = new Random(seed);
         if (random.nextBoolean()) {

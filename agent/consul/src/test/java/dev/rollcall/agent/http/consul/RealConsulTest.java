@@ -24,6 +24,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Sends the same requests to the installed Consul and to Rollcall, and compares their catalogs after each. {@code -Dconsul.seeds=100}
  * runs more sequences. Neither side runs the checks of external services.
  */
+@Tag("slow")
 class RealConsulTest {
     /** What the requests avoid, in the words of the manual. */
     private static final List<String> AVOIDED = List.of(

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.agent.process.NativeExecutable;
 import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestBuild;
 import dev.rollcall.agent.process.TestCluster;
@@ -58,9 +57,9 @@ class AccessTableIT {
         return rows;
     }
 
-    /** The short form takes turns by the seed. That of the native executable always has TLS. */
+    /** The short form runs only with TLS. */
     static List<Boolean> withTls() {
-        return TestBuild.FULL ? List.of(false, true) : List.of(NativeExecutable.UNDER_TEST || TestBuild.SEED % 2 == 1);
+        return TestBuild.FULL ? List.of(false, true) : List.of(true);
     }
 
     @ParameterizedTest

@@ -1,0 +1,8 @@
+# Other programs with the shipped files: gateways, Consul's clients, Spring, a browser and the libraries.
+# shellcheck shell=bash
+build
+step example mvn -B -q -f sidecar-examples/spring package
+step tests process_tests clients -Pfull
+step consul unit_tests consul
+step consumers .ci/consumer-check
+step starter .ci/spring-check

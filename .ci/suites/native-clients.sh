@@ -1,0 +1,5 @@
+# The process tests of "clients" on the native executable.
+# shellcheck shell=bash
+step example mvn -B -q -f sidecar-examples/spring package
+build_native
+step clients native_tests clients -Pfull
