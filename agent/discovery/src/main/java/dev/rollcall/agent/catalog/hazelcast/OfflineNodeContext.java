@@ -6,23 +6,14 @@ import com.hazelcast.instance.EndpointQualifier;
 import com.hazelcast.instance.impl.DefaultNodeContext;
 import com.hazelcast.instance.impl.Node;
 import com.hazelcast.internal.cluster.Joiner;
-import com.hazelcast.internal.server.NetworkStats;
 import com.hazelcast.internal.server.Server;
-import com.hazelcast.internal.server.ServerConnectionManager;
 import com.hazelcast.internal.server.tcp.LocalAddressRegistry;
 import com.hazelcast.internal.server.tcp.ServerSocketRegistry;
 import com.hazelcast.internal.server.tcp.TcpServerContext;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.Collection;
-import java.util.HashMap;
-import java.util.List;
+import java.nio.channels.ServerSocketChannel;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,88 +22,97 @@ import org.jspecify.annotations.Nullable;
  * versions. The version is therefore pinned, and a test checks that there are no sockets.
  */
 final class OfflineNodeContext extends DefaultNodeContext {
-
-    /** Provides the address that a member requires as an identifier; nothing listens on it. */
     @Override
     public AddressPicker createAddressPicker(Node node) {
-        Address address = new Address(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-        return new NullObject<>(AddressPicker.class)
-                .returns(() -> address, "getBindAddress", "getPublicAddress")
-                .returns(() -> Map.of(EndpointQualifier.MEMBER, address), "getBindAddressMap", "getPublicAddressMap")
-                .create();
+        return new FixedAddress();
     }
 
-    /** Never searches for other members. */
     @Override
     public Joiner createJoiner(Node node) {
-        long startTime = System.currentTimeMillis();
-        return new NullObject<>(Joiner.class)
-                .runs(() -> node.getClusterService().getClusterJoinManager().setThisMemberAsMaster(), "join")
-                .returns(() -> startTime, "getStartTime")
-                .returns(() -> "none", "getType")
-                .create();
+        return new LoneMember(node, System.currentTimeMillis());
     }
 
-    /** Replaces the network layer with one that never has any connections. */
     @Override
     public Server createServer(Node node, ServerSocketRegistry sockets, LocalAddressRegistry addresses) {
-        TcpServerContext context = new TcpServerContext(node, node.getNodeEngine());
-        AtomicBoolean live = new AtomicBoolean();
-        ServerConnectionManager connections = new NullObject<>(ServerConnectionManager.class)
-                .returns(node::getServer, "getServer")
-                .returns(new NullObject<>(NetworkStats.class)::create, "getNetworkStats")
-                .create();
-        return new NullObject<>(Server.class)
-                .returns(() -> context, "getContext")
-                .returns(() -> connections, "getConnectionManager")
-                .returns(live::get, "isLive")
-                .runs(() -> live.set(true), "start")
-                .runs(() -> live.set(false), "stop", "shutdown")
-                .create();
+        return new OfflineServer(new TcpServerContext(node, node.getNodeEngine()));
     }
 
-    /** Implements an interface. A method without a given behaviour does nothing, and returns an empty value or null. */
-    private static final class NullObject<T> implements InvocationHandler {
-        private static final Map<Class<?>, Object> EMPTY = Map.ofEntries(
-                Map.entry(boolean.class, false),
-                Map.entry(long.class, 0L),
-                Map.entry(Collection.class, List.of()),
-                Map.entry(List.class, List.of()),
-                Map.entry(Map.class, Map.of()));
+    /** Provides the address that a member requires as an identifier; nothing listens on it. */
+    private static final class FixedAddress implements AddressPicker {
+        private final Address address = new Address(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
 
-        private final Class<T> type;
-        private final Map<String, Supplier<?>> results = new HashMap<>();
-        private final Map<String, Runnable> effects = new HashMap<>();
+        @Override
+        public void pickAddress() {}
 
-        NullObject(Class<T> type) {
-            this.type = type;
-        }
-
-        NullObject<T> returns(Supplier<?> result, String... methods) {
-            List.of(methods).forEach(method -> results.put(method, result));
-            return this;
-        }
-
-        NullObject<T> runs(Runnable effect, String... methods) {
-            List.of(methods).forEach(method -> effects.put(method, effect));
-            return this;
-        }
-
-        T create() {
-            return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, this));
+        @Override
+        public Address getBindAddress(EndpointQualifier qualifier) {
+            return address;
         }
 
         @Override
-        public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
-            if (method.isDefault()) {
-                return InvocationHandler.invokeDefault(proxy, method, arguments);
-            }
-            if (method.getDeclaringClass() == Object.class) {
-                return method.getName().equals("equals") ? proxy == arguments[0] : method.invoke(this);
-            }
-            effects.getOrDefault(method.getName(), () -> {}).run();
-            Supplier<?> result = results.get(method.getName());
-            return result == null ? EMPTY.get(method.getReturnType()) : result.get();
+        public Address getPublicAddress(EndpointQualifier qualifier) {
+            return address;
+        }
+
+        @Override
+        public Map<EndpointQualifier, Address> getPublicAddressMap() {
+            return Map.of(EndpointQualifier.MEMBER, address);
+        }
+
+        @Override
+        public Map<EndpointQualifier, Address> getBindAddressMap() {
+            return getPublicAddressMap();
+        }
+
+        @Override
+        public @Nullable ServerSocketChannel getServerSocketChannel(EndpointQualifier qualifier) {
+            return null;
+        }
+
+        @Override
+        public Map<EndpointQualifier, ServerSocketChannel> getServerSocketChannels() {
+            return Map.of();
+        }
+    }
+
+    /** Never searches for other members. */
+    private record LoneMember(Node node, long startTime) implements Joiner {
+
+        @Override
+        public void join() {
+            node.getClusterService().getClusterJoinManager().setThisMemberAsMaster();
+        }
+
+        @Override
+        public void searchForOtherClusters() {}
+
+        @Override
+        public long getStartTime() {
+            return startTime;
+        }
+
+        @Override
+        public void setTargetAddress(Address address) {}
+
+        @Override
+        public void reset() {}
+
+        @Override
+        public String getType() {
+            return "none";
+        }
+
+        @Override
+        public void blacklist(Address address, boolean permanent) {}
+
+        @Override
+        public boolean unblacklist(Address address) {
+            return false;
+        }
+
+        @Override
+        public boolean isBlacklisted(Address address) {
+            return false;
         }
     }
 }
