@@ -52,7 +52,7 @@ final class Settings {
         }
     }
 
-    /** Flags outside the TLS section for which {@link #isDefaultIfEmpty} holds. */
+    /** Flags for which etcd accepts an empty value as the default. It refuses an empty value for all others. */
     private static final Set<Flag> DEFAULT_IF_EMPTY = EnumSet.of(
             Flag.CONFIG_FILE,
             Flag.LISTEN_CLIENT_URLS,
@@ -64,6 +64,25 @@ final class Settings {
             Flag.LISTEN_PEER_URLS,
             Flag.INITIAL_ADVERTISE_PEER_URLS,
             Flag.AUTO_COMPACTION_RETENTION,
+            Flag.CERT_FILE,
+            Flag.KEY_FILE,
+            Flag.TRUSTED_CA_FILE,
+            Flag.CLIENT_CERT_ALLOWED_CN,
+            Flag.CLIENT_CERT_ALLOWED_HOSTNAME,
+            Flag.CLIENT_CRL_FILE,
+            Flag.CLIENT_CERT_FILE,
+            Flag.CLIENT_KEY_FILE,
+            Flag.PEER_CERT_FILE,
+            Flag.PEER_KEY_FILE,
+            Flag.PEER_TRUSTED_CA_FILE,
+            Flag.PEER_CERT_ALLOWED_CN,
+            Flag.PEER_CERT_ALLOWED_HOSTNAME,
+            Flag.PEER_CRL_FILE,
+            Flag.PEER_CLIENT_CERT_FILE,
+            Flag.PEER_CLIENT_KEY_FILE,
+            Flag.CIPHER_SUITES,
+            Flag.TLS_MIN_VERSION,
+            Flag.TLS_MAX_VERSION,
             Flag.LOG_FORMAT,
             Flag.LOG_LEVEL);
 
@@ -100,20 +119,12 @@ final class Settings {
         Map<String, String> variables = TextFile.variables(environment);
         settings.readEnvironment(variables, etcdFlagsOnLine);
         // After reading the environment, since an empty flag takes precedence over its variable.
-        settings.given.keySet().removeIf(flag -> isDefaultIfEmpty(flag) && "".equals(settings.text(flag)));
+        settings.given.keySet().removeIf(flag -> DEFAULT_IF_EMPTY.contains(flag) && "".equals(settings.text(flag)));
         Setting file = settings.get(Flag.CONFIG_FILE);
         Settings effective = file == null ? settings : ofFile(file, settings);
         DeprecatedFlags.replaceValues(effective.given, effective.warnings);
         effective.warnings.addAll(UnknownVariables.warnings(variables));
         return effective;
-    }
-
-    /** Whether etcd accepts an empty value as the default. It refuses an empty value for all other flags. */
-    private static boolean isDefaultIfEmpty(Flag flag) {
-        return switch (flag) {
-            case CERTS_DIR, JOIN_CA_FILE, SELF_SIGNED_CERT_VALIDITY -> false;
-            default -> flag.section() == Flag.Section.TLS ? !flag.bool() : DEFAULT_IF_EMPTY.contains(flag);
-        };
     }
 
     /** Reads the configuration file, which replaces all other sources, as in etcd. */
