@@ -15,7 +15,7 @@ final class RowCountChecksum {
             + " rows INTEGER NOT NULL, sum INTEGER NOT NULL, crc INTEGER NOT NULL)";
 
     /** Number of the table {@code kv}; see {@link StateTable#number}. */
-    static final int KV = 1;
+    private static final int KV = 1;
 
     private long rows;
     private long sum;
@@ -42,11 +42,11 @@ final class RowCountChecksum {
         RowCountChecksum checksum = empty();
         try (ResultSet row = file.query("SELECT rev FROM kv")) {
             while (row.next()) {
-                checksum.add(KV, row.getLong(1));
+                checksum.addRevision(row.getLong(1));
             }
         }
         for (StateTable table : StateTable.values()) {
-            file.all(table.selectAll, row -> row.getLong("crc")).forEach(crc -> checksum.add(table.number, crc));
+            file.all(table.selectAll, row -> row.getLong("crc")).forEach(crc -> checksum.addRow(table, crc));
         }
         return checksum;
     }
@@ -59,12 +59,28 @@ final class RowCountChecksum {
         return new RowCountChecksum(rows, sum);
     }
 
-    void add(int table, long value) {
+    void addRevision(long rowId) {
+        add(KV, rowId);
+    }
+
+    void removeRevision(long rowId) {
+        remove(KV, rowId);
+    }
+
+    void addRow(StateTable table, long crc) {
+        add(table.number, crc);
+    }
+
+    void removeRow(StateTable table, long crc) {
+        remove(table.number, crc);
+    }
+
+    private void add(int table, long value) {
         rows++;
         sum += hash(table, value);
     }
 
-    void remove(int table, long value) {
+    private void remove(int table, long value) {
         rows--;
         sum -= hash(table, value);
     }

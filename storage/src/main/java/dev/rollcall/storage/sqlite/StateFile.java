@@ -215,7 +215,7 @@ final class StateFile implements AutoCloseable {
         for (long id : batch.rows().deleted()) {
             yieldPeriodically();
             if (file.update("DELETE FROM kv WHERE rev = ?", id) == 1) {
-                rowChecksum.remove(RowCountChecksum.KV, id);
+                rowChecksum.removeRevision(id);
             }
         }
         for (LeaseRow row : batch.leases().written()) {
@@ -267,12 +267,12 @@ final class StateFile implements AutoCloseable {
                 row.tombstone() ? 1 : 0,
                 row.crc(),
                 row.value());
-        rowChecksum.add(RowCountChecksum.KV, row.rowId());
+        rowChecksum.addRevision(row.rowId());
     }
 
     private void put(StateTable table, Object... columns) throws SQLException {
         subtract(table, Arrays.copyOf(columns, table.keyColumns));
-        rowChecksum.add(table.number, file.putChecked(table.put, columns));
+        rowChecksum.addRow(table, file.putChecked(table.put, columns));
     }
 
     private void delete(StateTable table, Object... key) throws SQLException {
@@ -285,7 +285,7 @@ final class StateFile implements AutoCloseable {
         yieldPeriodically();
         Long crc = file.first(table.selectCrc, row -> row.getLong(1), key);
         if (crc != null) {
-            rowChecksum.remove(table.number, crc);
+            rowChecksum.removeRow(table, crc);
         }
     }
 

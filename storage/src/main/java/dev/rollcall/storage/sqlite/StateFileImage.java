@@ -60,7 +60,7 @@ final class StateFileImage {
     }
 
     private void verify(StateTable table, ResultSet row, String name, Object... columns) throws SQLException {
-        found.add(table.number, file.verify(row, name, columns));
+        found.addRow(table, file.verify(row, name, columns));
     }
 
     /** A copy from a member of an older version has no such table. */
@@ -89,7 +89,7 @@ final class StateFileImage {
         try (ResultSet row = file.query("SELECT " + KV_COLUMNS + " FROM kv ORDER BY rev")) {
             while (row.next()) {
                 KvRow whole = kvRow(file, row);
-                seen.add(RowCountChecksum.KV, whole.rowId());
+                seen.addRevision(whole.rowId());
                 consumer.accept(whole);
             }
         }

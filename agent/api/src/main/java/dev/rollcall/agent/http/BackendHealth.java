@@ -6,6 +6,8 @@ import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.call.StreamCall;
+import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.storage.api.AlarmResponse;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.api.EtcdError;
@@ -26,14 +28,13 @@ import org.jspecify.annotations.Nullable;
  * Determines health through etcd calls, which a member handles itself and a client agent forwards to its upstream
  * member. Methods are called on an event loop and complete on the same one. A slow response counts as a failure.
  *
- * @param backend null while there is no store
  * @param timeout timeout of each call
  * @param starting returns the progress of the startup as text for operators; null once it is complete
  * @param checkProblem returns why this agent cannot run the health checks of its services, as text for operators; null if it can
  * @param lookups a check that fails while the agent is about to load its services
  */
 public record BackendHealth(
-        @Nullable Backend backend,
+        Backend backend,
         Role role,
         Duration timeout,
         Supplier<@Nullable String> starting,
@@ -75,9 +76,33 @@ public record BackendHealth(
         }
     }
 
-    /** The health of an agent without a store is that of its connection to a member. A starting one has no connection. */
+    /** An agent whose store is not open yet. It has no connection to a member, so it reports its own health. */
+    private static final class Starting implements Backend, Role {
+        @Override
+        public boolean holdsStore() {
+            return true;
+        }
+
+        @Override
+        public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
+            return Future.failedFuture("this agent is starting");
+        }
+
+        @Override
+        public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
+            throw new UnsupportedOperationException("health checks open no streams");
+        }
+    }
+
+    /** Returns the health of an agent that is starting, given its progress as text for operators. */
+    static BackendHealth whileStarting(Supplier<String> progress) {
+        Starting agent = new Starting();
+        return new BackendHealth(agent, agent, Duration.ofSeconds(1), progress, () -> null, Future::succeededFuture);
+    }
+
+    /** The health of an agent without a store is that of its connection to a member. */
     boolean holdsStore() {
-        return backend == null || role.holdsStore();
+        return role.holdsStore();
     }
 
     /**
@@ -135,9 +160,6 @@ public record BackendHealth(
     }
 
     private Future<byte[]> call(EtcdMethod method, byte[] request, boolean requireLeader) {
-        if (backend == null) {
-            return Future.failedFuture("this agent is starting");
-        }
         return backend.unary(method, request, CallContext.internal(requireLeader, timeout.toMillis()))
                 .timeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .recover(failure -> Future.failedFuture(

@@ -3,7 +3,6 @@ package dev.rollcall.agent.http;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.http.metrics.MetricsPage;
 import dev.rollcall.agent.metrics.Metrics;
-import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -17,7 +16,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -76,8 +74,7 @@ public final class OperatorRoutes {
      */
     public static Handler<HttpServerRequest> starting(
             Vertx vertx, Metrics metrics, Supplier<String> progress, Consumer<Router> apis) {
-        BackendHealth health = new BackendHealth(
-                null, new BackendHealth.Role() {}, Duration.ZERO, progress, () -> null, Future::succeededFuture);
+        BackendHealth health = BackendHealth.whileStarting(progress);
         return probesAnd(vertx, health, metrics, router -> {
             apis.accept(router);
             router.route().handler(context -> Problem.send(context, 503, "this agent is starting: " + progress.get()));

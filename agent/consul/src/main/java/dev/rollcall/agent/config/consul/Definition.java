@@ -30,11 +30,15 @@ record Definition(String agent, List<String> warnings) {
 
     private static final String MESH = "there is no service mesh";
     private static final JsonObject DEFAULT_WEIGHTS = JsonObject.of("passing", 1, "warning", 1);
-    private static final Type OTHER = Field::value;
 
-    /** Reads the value of a field. The caller reads those of the type {@link #OTHER}. */
-    private interface Type {
-        Object read(Field field) throws ConfigException;
+    private enum Type {
+        TEXT,
+        TEXTS,
+        NUMBER,
+        FLAG,
+        DURATION,
+        /** The caller reads it. */
+        OTHER
     }
 
     /** The fields that a kind of block can have. */
@@ -52,27 +56,27 @@ record Definition(String agent, List<String> warnings) {
     }
 
     private static final Schema SERVICE = new Schema()
-            .with(Field::text, "id name address socket_path")
-            .with(field -> new JsonArray(field.texts()), "tags")
-            .with(Field::number, "port")
-            .with(Field::flag, "enable_tag_override")
-            .with(OTHER, "meta tagged_addresses weights locality check checks")
-            .with(OTHER, "kind connect proxy proxy_destination ports token namespace partition");
+            .with(Type.TEXT, "id name address socket_path")
+            .with(Type.TEXTS, "tags")
+            .with(Type.NUMBER, "port")
+            .with(Type.FLAG, "enable_tag_override")
+            .with(Type.OTHER, "meta tagged_addresses weights locality check checks")
+            .with(Type.OTHER, "kind connect proxy proxy_destination ports token namespace partition");
     private static final Schema CHECK = new Schema()
-            .with(Field::text, "id check_id name notes service_id status http method body tcp grpc tls_server_name")
-            .with(Field::text, "docker_container_id")
-            .with(field -> new JsonArray(field.texts()), "args script_args")
-            .with(Field::number, "success_before_passing failures_before_warning failures_before_critical")
-            .with(Field::flag, "disable_redirects tcp_use_tls grpc_use_tls tls_skip_verify h2ping_use_tls")
-            .with(Definition::duration, "interval timeout ttl deregister_critical_service_after")
-            .with(OTHER, "header script udp h2ping os_service alias_node alias_service")
-            .with(OTHER, "shell output_max_size token namespace partition");
-    private static final Schema WEIGHTS = new Schema().with(Field::number, "passing warning");
-    private static final Schema LOCALITY = new Schema().with(Field::text, "region zone");
+            .with(Type.TEXT, "id check_id name notes service_id status http method body tcp grpc tls_server_name")
+            .with(Type.TEXT, "docker_container_id")
+            .with(Type.TEXTS, "args script_args")
+            .with(Type.NUMBER, "success_before_passing failures_before_warning failures_before_critical")
+            .with(Type.FLAG, "disable_redirects tcp_use_tls grpc_use_tls tls_skip_verify h2ping_use_tls")
+            .with(Type.DURATION, "interval timeout ttl deregister_critical_service_after")
+            .with(Type.OTHER, "header script udp h2ping os_service alias_node alias_service")
+            .with(Type.OTHER, "shell output_max_size token namespace partition");
+    private static final Schema WEIGHTS = new Schema().with(Type.NUMBER, "passing warning");
+    private static final Schema LOCALITY = new Schema().with(Type.TEXT, "region zone");
     private static final Schema ADDRESS =
-            new Schema().with(Field::text, "address").with(Field::number, "port");
+            new Schema().with(Type.TEXT, "address").with(Type.NUMBER, "port");
     private static final Schema PORT =
-            new Schema().with(Field::text, "name").with(Field::number, "port").with(Field::flag, "default");
+            new Schema().with(Type.TEXT, "name").with(Type.NUMBER, "port").with(Type.FLAG, "default");
 
     /**
      * A service.
@@ -226,10 +230,13 @@ record Definition(String agent, List<String> warnings) {
             if (body.containsKey(field.key())) {
                 warnings.add(field.place() + ": " + field.shown() + REPEATED);
             }
-            if (type == OTHER) {
-                others.add(field);
-            } else {
-                body.put(field.key(), type.read(field));
+            switch (type) {
+                case TEXT -> body.put(field.key(), field.text());
+                case TEXTS -> body.put(field.key(), new JsonArray(field.texts()));
+                case NUMBER -> body.put(field.key(), field.number());
+                case FLAG -> body.put(field.key(), field.flag());
+                case DURATION -> body.put(field.key(), duration(field));
+                case OTHER -> others.add(field);
             }
         }
         return body;

@@ -171,7 +171,7 @@ public final class Proposals implements Proposer, RaftComponent {
         SoftState now = raft.softState();
         boolean leads = now.role() == Role.LEADER && now.term() == forward.term();
         ProposalResult result = leads ? offer(forward.command().proposedIn(now.term())) : ProposalResult.RETRY;
-        if (!result.accepted()) {
+        if (result.kind() != ProposalResult.Kind.ACCEPTED) {
             ForwardRefusal refusal = ForwardRefusal.of(forward.command().requestId(), forward.term(), result.error());
             peers.call(from, FrameType.FORWARD_REFUSED, refusal.encode());
         }
@@ -211,7 +211,7 @@ public final class Proposals implements Proposer, RaftComponent {
      * @return false if it was not proposed
      */
     public boolean proposeAsLeader(CommandKind kind, byte[] body, long term) {
-        return offerAsLeader(kind, body, term).accepted();
+        return offerAsLeader(kind, body, term).kind() == ProposalResult.Kind.ACCEPTED;
     }
 
     private ProposalResult offerAsLeader(CommandKind kind, byte[] body, long term) {
@@ -232,7 +232,7 @@ public final class Proposals implements Proposer, RaftComponent {
         Promise<Void> accepted = Promise.promise();
         raft.post(() -> {
             ProposalResult result = offerAsLeader(kind, body, term);
-            if (result.accepted()) {
+            if (result.kind() == ProposalResult.Kind.ACCEPTED) {
                 accepted.complete();
             } else {
                 EtcdException rejection = result.error();
@@ -266,7 +266,7 @@ public final class Proposals implements Proposer, RaftComponent {
         EtcdException error = result.error();
         if (error != null) {
             fail(proposal, error);
-        } else if (result.accepted()) {
+        } else if (result.kind() == ProposalResult.Kind.ACCEPTED) {
             proposal.term = now.term();
         } else {
             retries.add(proposal);

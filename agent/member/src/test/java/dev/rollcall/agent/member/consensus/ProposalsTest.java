@@ -68,7 +68,7 @@ class ProposalsTest {
 
         @Override
         public ProposalResult proposeChange(Command command) {
-            if (changeResult.accepted()) {
+            if (changeResult.kind() == ProposalResult.Kind.ACCEPTED) {
                 proposed.add(command);
             }
             return changeResult;
