@@ -258,7 +258,20 @@ public final class ReplicatedState {
             case MEMBER_UPDATE -> memberCommands.update(MemberUpdateRequest.parseFrom(body));
             case MEMBER_ADD, MEMBER_PROMOTE, MEMBER_REMOVE ->
                 throw new IllegalStateException(command.kind() + " requires a CONFIG entry");
-            default -> {
+            case AUTH_ENABLE,
+                    AUTH_DISABLE,
+                    USER_ADD,
+                    USER_DELETE,
+                    USER_CHANGE_PASSWORD,
+                    USER_GRANT_ROLE,
+                    USER_REVOKE_ROLE,
+                    ROLE_ADD,
+                    ROLE_DELETE,
+                    ROLE_GRANT_PERMISSION,
+                    ROLE_REVOKE_PERMISSION,
+                    TOKEN_CREATE,
+                    TOKEN_REVOKE,
+                    AUTHENTICATE -> {
                 authCommands.execute(command.kind(), body, principal, entry.index());
                 if (command.kind() == CommandKind.ROLE_GRANT_PERMISSION) {
                     trackUsage(AuthRoleGrantPermissionRequest.parseFrom(body).getPerm());

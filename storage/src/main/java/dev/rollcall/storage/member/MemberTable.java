@@ -4,7 +4,6 @@ import dev.rollcall.raft.core.Membership;
 import dev.rollcall.storage.api.Member;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -70,22 +69,30 @@ public final class MemberTable {
 
     /** The Raft configuration given by the roles. */
     public Membership membership() {
-        List<MemberRow> rows = rows();
-        NavigableSet<Long> voters = ids(rows, MemberRole.VOTER, MemberRole.INCOMING);
-        NavigableSet<Long> outgoing = ids(rows, MemberRole.VOTER, MemberRole.OUTGOING, MemberRole.DEMOTED);
-        NavigableSet<Long> learners = ids(rows, MemberRole.LEARNER, MemberRole.DEMOTED);
-        boolean joint = !outgoing.equals(voters);
-        return new Membership(voters, joint ? outgoing : new TreeSet<>(), learners);
-    }
-
-    private static NavigableSet<Long> ids(List<MemberRow> rows, MemberRole... roles) {
-        NavigableSet<Long> ids = new TreeSet<>();
-        for (MemberRow row : rows) {
-            if (List.of(roles).contains(row.role())) {
-                ids.add(row.id());
+        TreeSet<Long> voters = new TreeSet<>();
+        TreeSet<Long> outgoing = new TreeSet<>();
+        TreeSet<Long> learners = new TreeSet<>();
+        boolean joint = false;
+        for (MemberRow row : members.values()) {
+            switch (row.role()) {
+                case VOTER -> {
+                    voters.add(row.id());
+                    outgoing.add(row.id());
+                }
+                case INCOMING -> voters.add(row.id());
+                case OUTGOING -> outgoing.add(row.id());
+                case DEMOTED -> {
+                    outgoing.add(row.id());
+                    learners.add(row.id());
+                }
+                case LEARNER -> learners.add(row.id());
+                case REMOVED -> throw new IllegalStateException("the member table contains a removed member");
             }
+            joint |= row.role() == MemberRole.INCOMING
+                    || row.role() == MemberRole.OUTGOING
+                    || row.role() == MemberRole.DEMOTED;
         }
-        return ids;
+        return new Membership(voters, joint ? outgoing : new TreeSet<>(), learners);
     }
 
     /** Adds or replaces a member, or records that it was removed. Apply thread. */
