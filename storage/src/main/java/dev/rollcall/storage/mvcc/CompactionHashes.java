@@ -45,10 +45,10 @@ final class CompactionHashes {
         for (Map.Entry<Long, Compaction> next : byRevision.entrySet()) {
             Compaction compaction = next.getValue();
             if (compaction.hash() == null) {
-                return compaction.previous() > content.compactFinished ? compaction.previous() : next.getKey();
+                return compaction.previous() > content.compactFinished() ? compaction.previous() : next.getKey();
             }
         }
-        return content.compactRevision;
+        return content.compactRevision();
     }
 
     /**
@@ -57,11 +57,11 @@ final class CompactionHashes {
      */
     void beginSweep(KvContent content, long target) {
         Compaction compaction = byRevision.get(target);
-        if (compaction != null && compaction.hash() == null && compaction.previous() <= content.compactFinished) {
+        if (compaction != null && compaction.hash() == null && compaction.previous() <= content.compactFinished()) {
             int hash = content.log.checksum(RevisionLog.firstRow(target + 1));
             byRevision.put(target, new Compaction(compaction.previous(), hash));
         }
-        content.sweepRevision = target;
+        content.setSweepRevision(target);
     }
 
     /**

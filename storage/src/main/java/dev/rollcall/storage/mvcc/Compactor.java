@@ -30,24 +30,23 @@ public final class Compactor {
      * @throws dev.rollcall.storage.api.EtcdException if the revision is already compacted or in the future
      */
     public void schedule(long revision) {
-        long last = store.current().compactRevision;
+        long last = store.current().compactRevision();
         if (revision == 0 && last == 0) {
             return;
         }
         Reject.when(revision <= last, EtcdError.COMPACTED);
-        Reject.when(revision > store.current().revision, EtcdError.FUTURE_REVISION);
-        store.compactions.add(revision, last);
-        store.current().compactRevision = revision;
+        Reject.when(revision > store.current().revision(), EtcdError.FUTURE_REVISION);
+        store.compact(revision);
     }
 
     /** Whether superseded revisions remain to be deleted, and no reader needs them. */
     public boolean pending() {
-        if (store.current().compactFinished >= store.current().compactRevision) {
+        if (store.current().compactFinished() >= store.current().compactRevision()) {
             return false;
         }
         if (target == 0) {
             // It stays, so that only readers that began earlier can delay it.
-            target = store.compactions.nextSweep(store.current());
+            target = store.nextSweep();
         }
         return sweeping || !store.current().pins.holdsBack(target);
     }
@@ -62,7 +61,7 @@ public final class Compactor {
         }
         if (!sweeping) {
             sweeping = true;
-            store.compactions.beginSweep(store.current(), target);
+            store.beginSweep(target);
             nextRow = 0;
         }
         long end = RevisionLog.firstRow(target + 1);
@@ -70,7 +69,7 @@ public final class Compactor {
             nextRow = store.current().log.sweep(nextRow, end, this::keep);
         }
         if (nextRow >= end) {
-            store.current().compactFinished = target;
+            store.current().setCompactFinished(target);
             restart();
         }
     }

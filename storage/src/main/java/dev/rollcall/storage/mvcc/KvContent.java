@@ -21,27 +21,65 @@ final class KvContent {
     final RevisionLog log = new RevisionLog();
     final ValueCache values;
     final ReadPins pins = new ReadPins();
-
-    /** Estimated heap use of keys and revisions, without values. */
-    final AtomicLong indexBytes = new AtomicLong();
-
-    /** Number of keys that are not deleted. */
-    final AtomicLong liveKeys = new AtomicLong();
-
-    /** Newest published revision. */
-    volatile long revision = 1;
-
-    /** Reads below this revision are rejected. */
-    volatile long compactRevision;
-
-    /** Revision up to which superseded revisions are deleted. */
-    volatile long compactFinished;
-
-    /** Compact revision of the last sweep that began. Revisions that it supersedes may be deleted. */
-    volatile long sweepRevision;
+    private final AtomicLong indexBytes = new AtomicLong();
+    private final AtomicLong liveKeys = new AtomicLong();
+    private volatile long revision = 1;
+    private volatile long compactRevision;
+    private volatile long compactFinished;
+    private volatile long sweepRevision;
 
     KvContent(ValueLoader cold, long valueCacheBytes) {
         values = new ValueCache(cold, valueCacheBytes);
+    }
+
+    /** Newest published revision. */
+    long revision() {
+        return revision;
+    }
+
+    /** Reads below this revision are rejected. */
+    long compactRevision() {
+        return compactRevision;
+    }
+
+    /** Revision up to which superseded revisions are deleted. */
+    long compactFinished() {
+        return compactFinished;
+    }
+
+    /** Compact revision of the last sweep that began. Revisions that it supersedes may be deleted. */
+    long sweepRevision() {
+        return sweepRevision;
+    }
+
+    /** Estimated heap use of keys and revisions, without values. */
+    long indexBytes() {
+        return indexBytes.get();
+    }
+
+    /** Number of keys that are not deleted. */
+    long liveKeys() {
+        return liveKeys.get();
+    }
+
+    /** Apply thread. */
+    void setRevision(long newest) {
+        revision = newest;
+    }
+
+    /** Apply thread. */
+    void setCompactRevision(long scheduled) {
+        compactRevision = scheduled;
+    }
+
+    /** Apply thread. */
+    void setSweepRevision(long target) {
+        sweepRevision = target;
+    }
+
+    /** Apply thread. */
+    void setCompactFinished(long finished) {
+        compactFinished = finished;
     }
 
     /** Appends the newest revision. Apply thread. */

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class KvStore {
     private final RevisionFeed feed;
     private final OperationCounts operations = new OperationCounts();
-    final CompactionHashes compactions = new CompactionHashes();
+    private final CompactionHashes compactions = new CompactionHashes();
 
     private volatile KvContent current;
 
@@ -44,17 +44,17 @@ public final class KvStore {
 
     /** Newest published revision; 1 in an empty store. */
     public long revision() {
-        return current.revision;
+        return current.revision();
     }
 
     /** Compact revision: reads below it are rejected. 0 if the store was never compacted. */
     public long compactRevision() {
-        return current.compactRevision;
+        return current.compactRevision();
     }
 
     /** Revision up to which superseded revisions are deleted from memory. The next flush deletes them from the file. */
     public long compactFinished() {
-        return current.compactFinished;
+        return current.compactFinished();
     }
 
     public OperationCounts operations() {
@@ -67,7 +67,7 @@ public final class KvStore {
 
     /** Estimated heap use of keys and revisions, without values. Any thread. */
     public long indexBytes() {
-        return current.indexBytes.get();
+        return current.indexBytes();
     }
 
     /** The space that chosen ranges take. */
@@ -77,7 +77,7 @@ public final class KvStore {
 
     /** Number of keys that are not deleted. */
     public long liveKeys() {
-        return current.liveKeys.get();
+        return current.liveKeys();
     }
 
     /** Heap use of cached values. */
@@ -266,19 +266,35 @@ public final class KvStore {
             }
             long compacted = compaction == null ? compactRevision : compaction.previous();
             HashResult hash = withContent(content -> {
-                long newest = content.revision;
+                long newest = content.revision();
                 if (compaction == null) {
                     content.checkReadable(requested, newest);
                 }
                 long upTo = requested > 0 ? requested : newest;
                 Integer sum = content.hash(compacted, upTo);
-                boolean swept = content.sweepRevision > compacted;
+                boolean swept = content.sweepRevision() > compacted;
                 return swept ? null : new HashResult(requirePresent(sum), compacted, upTo, newest);
             });
             if (hash != null) {
                 return hash;
             }
         }
+    }
+
+    /** Moves the compact revision. Apply thread. */
+    void compact(long revision) {
+        compactions.add(revision, current.compactRevision());
+        current.setCompactRevision(revision);
+    }
+
+    /** The compact revision of the next sweep. Apply thread. */
+    long nextSweep() {
+        return compactions.nextSweep(current);
+    }
+
+    /** Begins a sweep. Apply thread. */
+    void beginSweep(long target) {
+        compactions.beginSweep(current, target);
     }
 
     static boolean holds(KvContent content, List<Compare> compares, long pinned) {
@@ -297,7 +313,7 @@ public final class KvStore {
 
     /** Replaces the content for all reads that begin from now on. Apply thread. */
     void adopt(KvContent next) {
-        feed.resetAbove(next.revision);
+        feed.resetAbove(next.revision());
         compactions.dropPending();
         current = next;
     }
@@ -310,11 +326,11 @@ public final class KvStore {
     private <T> @Nullable T readPinned(long requested, Read<T> read) {
         return withContent(content -> {
             while (true) {
-                long newest = content.revision;
+                long newest = content.revision();
                 content.checkReadable(requested, newest);
                 long pinned = requested > 0 ? requested : newest;
                 T response = read.at(content, newest);
-                if (content.compactRevision <= pinned) {
+                if (content.compactRevision() <= pinned) {
                     return response;
                 }
             }

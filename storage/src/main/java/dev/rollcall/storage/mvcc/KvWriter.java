@@ -59,12 +59,12 @@ public final class KvWriter {
             }
         }
         finished = meta.revision();
-        store.current().compactRevision = meta.compactScheduled();
-        store.current().sweepRevision = meta.compactScheduled();
-        store.current().compactFinished = meta.compactFinished();
+        store.current().setCompactRevision(meta.compactScheduled());
+        store.current().setSweepRevision(meta.compactScheduled());
+        store.current().setCompactFinished(meta.compactFinished());
         store.current().values.flushed(meta.revision());
         store.feed().resetAbove(meta.revision());
-        store.current().revision = meta.revision();
+        store.current().setRevision(meta.revision());
     }
 
     /** Replaces the content with that of another store, which must not be used afterwards. */
@@ -199,7 +199,7 @@ public final class KvWriter {
         if (!unpublished.isEmpty()) {
             unpublished.forEach(store.feed()::add);
             unpublished.clear();
-            store.current().revision = finished;
+            store.current().setRevision(finished);
         }
     }
 

@@ -180,7 +180,7 @@ public final class ResponseEncoder implements AutoCloseable {
 
     /** Whether the store is compacted beyond this response, which then delays the deletion. Any thread. */
     public boolean isCompacted() {
-        return content.compactRevision > pinned;
+        return content.compactRevision() > pinned;
     }
 
     /**

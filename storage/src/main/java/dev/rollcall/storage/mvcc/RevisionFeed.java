@@ -80,13 +80,13 @@ public final class RevisionFeed {
 
     private List<RevisionEvents> history(KvContent content, long fromRevision, long toRevision, int maxRevisions) {
         long from = Math.max(fromRevision, 2);
-        Reject.when(fromRevision < content.compactRevision, EtcdError.COMPACTED);
-        long last = Math.min(Math.min(toRevision, content.revision), from + maxRevisions - 1);
+        Reject.when(fromRevision < content.compactRevision(), EtcdError.COMPACTED);
+        long last = Math.min(Math.min(toRevision, content.revision()), from + maxRevisions - 1);
         List<RevisionEvents> found = new ArrayList<>();
         if (from <= last) {
             List<Revision> rows = content.log.between(RevisionLog.firstRow(from), RevisionLog.firstRow(last + 1));
             boolean complete = read(content, rows, found);
-            Reject.when(fromRevision < content.compactRevision, EtcdError.COMPACTED);
+            Reject.when(fromRevision < content.compactRevision(), EtcdError.COMPACTED);
             if (!complete || found.isEmpty()) {
                 throw content.values.missing("history from revision " + from + " to " + last);
             }
@@ -122,7 +122,7 @@ public final class RevisionFeed {
         return store.withContent(content -> {
             Revision before = revisionBefore(content, key, modRevision);
             byte[] value = before == null ? null : content.values.get(before);
-            if (before == null || content.compactRevision >= modRevision) {
+            if (before == null || content.compactRevision() >= modRevision) {
                 return null;
             }
             if (value == null) {
@@ -140,7 +140,7 @@ public final class RevisionFeed {
     }
 
     private static @Nullable Revision revisionBefore(KvContent content, byte[] key, long modRevision) {
-        if (content.compactRevision >= modRevision) {
+        if (content.compactRevision() >= modRevision) {
             return null;
         }
         KeyHistory history = content.index.get(key);
