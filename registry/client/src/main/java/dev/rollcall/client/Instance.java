@@ -23,15 +23,15 @@ public final class Instance {
     private static final Duration MIN_TTL = Duration.ofSeconds(2);
     private static final Duration MAX_TIME = Duration.ofHours(1);
 
-    final String service;
+    private final String service;
     private final int port;
 
     // Modified only while a copy is created. The entry has the format of the services file.
     private final Map<String, Object> entry = new HashMap<>();
     private final Map<String, Integer> ports = new LinkedHashMap<>();
-    Supplier<Health> health = Health::passing;
-    Duration ttl = Duration.ofSeconds(10);
-    Duration drainDelay = Duration.ofSeconds(3);
+    private Supplier<Health> health = Health::passing;
+    private Duration ttl = Duration.ofSeconds(10);
+    private Duration drainDelay = Duration.ofSeconds(3);
 
     private Instance(String service, int port) {
         this.service = service;
@@ -132,6 +132,22 @@ public final class Instance {
     /** Returns an ID that is unique at the agent, and the same after a restart. */
     String id() {
         return AgentRegistration.defaultId(service, (String) entry.getOrDefault("address", ""), port);
+    }
+
+    String service() {
+        return service;
+    }
+
+    Supplier<Health> health() {
+        return health;
+    }
+
+    Duration ttl() {
+        return ttl;
+    }
+
+    Duration drainDelay() {
+        return drainDelay;
     }
 
     /** Returns the entry without ID and checks. The agent validates named ports, zone, tags and metadata. */

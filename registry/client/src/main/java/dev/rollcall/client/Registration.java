@@ -28,10 +28,10 @@ public final class Registration implements AutoCloseable {
 
     Registration(Rollcall client, Instance instance) {
         this.id = instance.id();
-        this.agent = new AgentRegistration(new RegistrationRequests(client.ownAgent), instance.service, id);
+        this.agent = new AgentRegistration(new RegistrationRequests(client.ownAgent), instance.service(), id);
         this.instance = instance;
         this.client = client;
-        this.heartbeat = new Heartbeat(id, instance.ttl, this::requests, client.log::log);
+        this.heartbeat = new Heartbeat(id, instance.ttl(), this::requests, client.log::log);
     }
 
     /**
@@ -60,7 +60,7 @@ public final class Registration implements AutoCloseable {
     @Override
     public void close() {
         heartbeat
-                .drain(() -> agent.deregister() || heartbeat.wasAccepted(), instance.drainDelay)
+                .drain(() -> agent.deregister() || heartbeat.wasAccepted(), instance.drainDelay())
                 .join();
         client.forget(this);
     }
@@ -83,7 +83,7 @@ public final class Registration implements AutoCloseable {
 
     private Health supplied() {
         try {
-            return Objects.requireNonNull(instance.health.get(), "the result is null");
+            return Objects.requireNonNull(instance.health().get(), "the result is null");
         } catch (Throwable e) { // any failure would end the heartbeats
             return Health.critical("the health supplier has failed: " + e);
         }
@@ -91,8 +91,8 @@ public final class Registration implements AutoCloseable {
 
     private List<Map<String, Object>> checks(Health health) {
         return List.of(
-                AgentRegistration.ttlCheck("heartbeat:" + id, "rollcall library", instance.ttl, "passing", true),
-                AgentRegistration.ttlCheck("health:" + id, "reported health", instance.ttl, status(health), false));
+                AgentRegistration.ttlCheck("heartbeat:" + id, "rollcall library", instance.ttl(), "passing", true),
+                AgentRegistration.ttlCheck("health:" + id, "reported health", instance.ttl(), status(health), false));
     }
 
     /** Returns false if the agent does not know the instance. */

@@ -88,7 +88,7 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
         steps.require(drained.join() == 200, "the drain request returned status " + drained.join());
         stop(leaving);
 
-        awaitRequests(cast.withoutRetries.phase().sent.sum() + REQUESTS_AROUND_DRAIN);
+        awaitRequests(cast.withoutRetries.phase().sent() + REQUESTS_AROUND_DRAIN);
         cast.withoutRetries.rate(DEFAULT_RATE);
         endPhases(false);
     }
@@ -306,15 +306,15 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
     }
 
     private void awaitRequests(long count) {
-        BooleanSupplier sent = () -> cast.withoutRetries.phase().sent.sum() >= count;
+        BooleanSupplier sent = () -> cast.withoutRetries.phase().sent() >= count;
         steps.await(
                 count + " requests have been sent", Duration.ofSeconds(2 * REQUESTS_AROUND_DRAIN / DRAIN_RATE), sent);
     }
 
     private void report(LoadGenerator.Phase phase, String gateway, boolean mayFail) {
-        String failures = gateway + ": " + phase.failed + " of " + phase.sent + " requests failed";
-        steps.require(mayFail || phase.failed.sum() == 0, failures + ", last error: " + phase.lastFailure);
-        steps.reportCheck(gateway + ": " + phase.succeeded + " requests succeeded, " + phase.failed + " failed");
+        String failures = gateway + ": " + phase.failed() + " of " + phase.sent() + " requests failed";
+        steps.require(mayFail || phase.failed() == 0, failures + ", last error: " + phase.lastFailure());
+        steps.reportCheck(gateway + ": " + phase.succeeded() + " requests succeeded, " + phase.failed() + " failed");
     }
 
     /** Waits for the requests sent since {@link #newPhases}, and reports their outcome. */

@@ -40,10 +40,27 @@ final class LoadGenerator {
     /** Outcomes of the requests sent between two steps of the demo. */
     static final class Phase {
 
-        final LongAdder sent = new LongAdder();
-        final LongAdder succeeded = new LongAdder();
-        final LongAdder failed = new LongAdder();
-        volatile String lastFailure = "";
+        private final LongAdder sent = new LongAdder();
+        private final LongAdder succeeded = new LongAdder();
+        private final LongAdder failed = new LongAdder();
+        private volatile String lastFailure = "";
+
+        long sent() {
+            return sent.sum();
+        }
+
+        long succeeded() {
+            return succeeded.sum();
+        }
+
+        long failed() {
+            return failed.sum();
+        }
+
+        /** Returns the reason of the last failure. */
+        String lastFailure() {
+            return lastFailure;
+        }
 
         /** Whether no request is in flight; final once the next phase has started. */
         boolean isSettled() {

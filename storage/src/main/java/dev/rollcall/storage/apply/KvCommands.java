@@ -71,7 +71,7 @@ record KvCommands(KvWriter writer, LeaseTable leases, int maxChanges) {
     }
 
     DeleteRangeResponse.Builder delete(DeleteRangeRequest request, ResponseReservation budget) {
-        writer.operations().deletes.increment();
+        writer.operations().delete();
         budget.change(writer, request.getPrevKv(), request.getKey(), request.getRangeEnd());
         DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
         List<byte[]> keys = writer.keys(range(request), maxChanges);

@@ -36,7 +36,7 @@ record LeaseCommands(LeaseTable table, Lessor lessor, KvWriter writer, PendingBa
         int changes = 0;
         writer.operations().request(lease.keys().size());
         for (byte[] key : lease.keys()) {
-            writer.operations().deletes.increment();
+            writer.operations().delete();
             if (!writer.delete(key)) {
                 throw new IllegalStateException("lease " + leaseId + " has a key that does not exist");
             }
@@ -48,7 +48,7 @@ record LeaseCommands(LeaseTable table, Lessor lessor, KvWriter writer, PendingBa
         table.remove(leaseId);
         pending.revoked(leaseId);
         lessor.revoked(leaseId);
-        table.counts().revoked.increment();
+        table.counts().revoke();
     }
 
     /**
@@ -61,7 +61,7 @@ record LeaseCommands(LeaseTable table, Lessor lessor, KvWriter writer, PendingBa
             LeaseRow row = table.get(item.leaseId());
             if (row != null && row.grantIndex() == item.grantIndex()) {
                 revoke(item.leaseId());
-                table.counts().expired.increment();
+                table.counts().expire();
             }
         }
     }

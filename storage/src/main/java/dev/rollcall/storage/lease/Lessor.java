@@ -142,7 +142,7 @@ public final class Lessor {
         }
         timer.lease.deadline = Math.max(timer.lease.deadline, fullDeadline(timer.row));
         agents.renewed(leaseId, timer.row.ttlSeconds(), now);
-        table.counts().renewed.increment();
+        table.counts().renew();
         return timer.row.ttlSeconds();
     }
 

@@ -87,7 +87,7 @@ public final class Compactor {
             return true;
         }
         store.current().drop(revision);
-        store.operations().compactedRevisions.increment();
+        store.operations().compacted();
         changes.dropped(revision.rowId);
         return false;
     }

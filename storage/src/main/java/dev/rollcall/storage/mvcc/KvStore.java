@@ -92,7 +92,7 @@ public final class KvStore {
      * @throws dev.rollcall.storage.api.EtcdException if the requested revision is compacted or in the future
      */
     public RangeResult range(RangeRequest request, ResponseSizeCheck sizeCheck) {
-        operations.ranges.increment();
+        operations.range();
         return requirePresent(read(request, content -> new RangeQuery(content, request, null, sizeCheck)));
     }
 
@@ -103,7 +103,7 @@ public final class KvStore {
     public @Nullable RangeResult rangeIfLight(RangeRequest request) {
         RangeResult light = read(request, content -> lightQuery(content, request));
         if (light != null) {
-            operations.ranges.increment();
+            operations.range();
         }
         return light;
     }
@@ -164,7 +164,7 @@ public final class KvStore {
      * @throws dev.rollcall.storage.api.EtcdException if the requested revision is compacted or in the future
      */
     public DeferredResponse defer(RangeRequest request) {
-        operations.ranges.increment();
+        operations.range();
         return requirePresent(readPinned(
                 request.getRevision(),
                 (content, newest) -> new DeferredResponse(
@@ -209,7 +209,9 @@ public final class KvStore {
 
     private ReadTxnResult countOperations(ReadTxnResult response) {
         int ranges = response.body().getResponsesCount();
-        operations.ranges.add(ranges);
+        for (int i = 0; i < ranges; i++) {
+            operations.range();
+        }
         operations.request(ranges);
         return response;
     }

@@ -110,7 +110,7 @@ public final class KvWriter {
      * @param sizeCheck receives the size of the response while it is built
      */
     public RangeResponse.Builder range(RangeRequest request, ResponseSizeCheck sizeCheck) {
-        store.operations().ranges.increment();
+        store.operations().range();
         return store.requirePresent(new RangeQuery(store.current(), request, null, sizeCheck).build(revision()));
     }
 

@@ -4,23 +4,25 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** Counters of key operations since the process started, with etcd's rules. Any thread. */
 public final class OperationCounts {
-    public final LongAdder ranges = new LongAdder();
-    public final LongAdder puts = new LongAdder();
-    /** Delete requests, whatever number of keys they deleted. */
-    public final LongAdder deletes = new LongAdder();
+    private final LongAdder ranges = new LongAdder();
+    private final LongAdder puts = new LongAdder();
+    private final LongAdder deletes = new LongAdder();
+    private final LongAdder txns = new LongAdder();
+    private final LongAdder putBytes = new LongAdder();
+    private final LongAdder compacted = new LongAdder();
 
-    /** Requests with more than one operation. */
-    public final LongAdder txns = new LongAdder();
-
-    /** Total bytes of keys and values written by puts. */
-    public final LongAdder putBytes = new LongAdder();
-
-    /** Number of revisions deleted by compaction. */
-    public final LongAdder compactedRevisions = new LongAdder();
+    void range() {
+        ranges.increment();
+    }
 
     void put(int bytes) {
         puts.increment();
         putBytes.add(bytes);
+    }
+
+    /** Counts a delete request, whatever number of keys it deleted. */
+    public void delete() {
+        deletes.increment();
     }
 
     /** Counts a request with this number of operations. Only requests with more than one count as transactions. */
@@ -28,5 +30,36 @@ public final class OperationCounts {
         if (operations > 1) {
             txns.increment();
         }
+    }
+
+    void compacted() {
+        compacted.increment();
+    }
+
+    public long ranges() {
+        return ranges.sum();
+    }
+
+    public long puts() {
+        return puts.sum();
+    }
+
+    public long deletes() {
+        return deletes.sum();
+    }
+
+    /** Requests with more than one operation. */
+    public long txns() {
+        return txns.sum();
+    }
+
+    /** Total bytes of keys and values written by puts. */
+    public long putBytes() {
+        return putBytes.sum();
+    }
+
+    /** Number of revisions deleted by compaction. */
+    public long compactedRevisions() {
+        return compacted.sum();
     }
 }

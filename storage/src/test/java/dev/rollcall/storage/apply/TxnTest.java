@@ -67,13 +67,11 @@ class TxnTest {
         member.txn(TxnRequest.newBuilder().addSuccess(delete("x")).addSuccess(range("a", 0)));
         member.txn(TxnRequest.newBuilder().addSuccess(delete("b")));
         OperationCounts done = member.state().kv().operations();
-        assertEquals(
-                List.of(3L, 2L, 1L, 2L),
-                List.of(done.puts.sum(), done.deletes.sum(), done.ranges.sum(), done.txns.sum()));
-        assertEquals(6, done.putBytes.sum());
+        assertEquals(List.of(3L, 2L, 1L, 2L), List.of(done.puts(), done.deletes(), done.ranges(), done.txns()));
+        assertEquals(6, done.putBytes());
         assertEquals(1, member.state().kv().liveKeys());
         member.compactFully(4);
-        assertEquals(2, done.compactedRevisions.sum());
+        assertEquals(2, done.compactedRevisions());
         member.flush();
         member.restart();
         assertEquals(1, member.state().kv().liveKeys());

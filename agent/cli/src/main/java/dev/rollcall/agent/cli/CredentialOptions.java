@@ -24,8 +24,7 @@ final class CredentialOptions {
             names = "--password-file",
             paramLabel = "FILE",
             description = "file whose first line is the password of --user")
-    @Nullable
-    Path passwordFile;
+    private @Nullable Path passwordFile;
 
     @Option(
             names = "--token",
@@ -52,6 +51,11 @@ final class CredentialOptions {
             throw new IllegalArgumentException("--token is not one word: use the output of 'rollcall token create'");
         }
         return token.strip();
+    }
+
+    @Nullable
+    Path passwordFile() {
+        return passwordFile;
     }
 
     /** Returns null without {@code --user}. */

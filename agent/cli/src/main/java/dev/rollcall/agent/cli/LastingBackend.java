@@ -42,7 +42,7 @@ final class LastingBackend {
             return store;
         }
         AtomicReference<String> password = new AtomicReference<>(login.password());
-        Path file = credentials.passwordFile;
+        Path file = credentials.passwordFile();
         if (file != null && Files.isRegularFile(file)) {
             repeat(vertx, () -> password.set(PasswordFile.read(file)));
         }

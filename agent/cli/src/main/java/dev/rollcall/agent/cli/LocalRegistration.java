@@ -36,11 +36,11 @@ final class LocalRegistration implements Registration, AgentRegistration.Transpo
     LocalRegistration(LastingCommand command, ServiceOptions service) {
         this.command = command;
         this.service = service;
-        this.agent = new AgentRegistration(this, service.name, service.id());
+        this.agent = new AgentRegistration(this, service.name(), service.id());
         this.checkId = "run:" + service.id();
         Heartbeat.Requests requests = new Heartbeat.Requests(() -> register(agentAddress(), "passing"), this::renew);
         this.heartbeat =
-                new Heartbeat(service.id(), service.ttl, () -> requests, (level, text) -> command.report(text));
+                new Heartbeat(service.id(), service.ttl(), () -> requests, (level, text) -> command.report(text));
     }
 
     @Override
@@ -74,7 +74,7 @@ final class LocalRegistration implements Registration, AgentRegistration.Transpo
     }
 
     private void register(String agentAddress, String status) {
-        Map<String, Object> beat = AgentRegistration.ttlCheck(checkId, "rollcall run", service.ttl, status, true);
+        Map<String, Object> beat = AgentRegistration.ttlCheck(checkId, "rollcall run", service.ttl(), status, true);
         beat.put("notes", describe(Launcher.process()));
         List<Map<String, Object>> checks = new ArrayList<>(service.checks(agentAddress));
         checks.add(beat);
@@ -98,7 +98,7 @@ final class LocalRegistration implements Registration, AgentRegistration.Transpo
     @Override
     public CompletableFuture<?> drain() {
         return CompletableFuture.runAsync(
-                () -> heartbeat.drain(this::deregister, service.drainDelay).join(), workers);
+                () -> heartbeat.drain(this::deregister, service.drainDelay()).join(), workers);
     }
 
     @Override

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 /** The service of {@code rollcall run}, with the names of an agent's flags, and its form in the services file. */
 final class ServiceOptions {
     @Option(names = "--service", required = true, paramLabel = "NAME", description = "name of the service")
-    String name = "";
+    private String name = "";
 
     @Option(
             names = "--service-port",
@@ -89,13 +89,13 @@ final class ServiceOptions {
             names = "--ttl",
             paramLabel = "TIME",
             description = "time until the instance gets no traffic if Rollcall is killed (default: 10s)")
-    Duration ttl = Duration.ofSeconds(10);
+    private Duration ttl = Duration.ofSeconds(10);
 
     @Option(
             names = "--drain-delay",
             paramLabel = "TIME",
             description = "time between the drain and the signal to the process (default: 3s)")
-    Duration drainDelay = Duration.ofSeconds(3);
+    private Duration drainDelay = Duration.ofSeconds(3);
 
     /** Returns an ID that is unique on this host. */
     String id() {
@@ -104,6 +104,18 @@ final class ServiceOptions {
 
     private int port() {
         return NamedPorts.defaultOfFlag(ports);
+    }
+
+    String name() {
+        return name;
+    }
+
+    Duration ttl() {
+        return ttl;
+    }
+
+    Duration drainDelay() {
+        return drainDelay;
     }
 
     /** Returns these options. Throws an {@link InvalidServiceException} or {@link IllegalArgumentException} if one is invalid. */

@@ -80,28 +80,26 @@ public record EtcdMetrics(Metrics metrics) {
         metrics.gauge("etcd_debugging_auth_revision", () -> auth.state().revision())
                 .help("Revision of users, roles and permissions.");
         OperationCounts done = kv.operations();
-        metrics.counter("etcd_mvcc_range_total", done.ranges::sum).help("Ranges read.");
-        metrics.counter("etcd_mvcc_put_total", done.puts::sum).help("Puts applied.");
-        metrics.counter("etcd_mvcc_delete_total", done.deletes::sum).help("Deletes applied.");
-        metrics.counter("etcd_mvcc_txn_total", done.txns::sum).help("Transactions with more than one operation.");
-        metrics.gauge("etcd_debugging_mvcc_total_put_size_in_bytes", done.putBytes::sum)
+        metrics.counter("etcd_mvcc_range_total", done::ranges).help("Ranges read.");
+        metrics.counter("etcd_mvcc_put_total", done::puts).help("Puts applied.");
+        metrics.counter("etcd_mvcc_delete_total", done::deletes).help("Deletes applied.");
+        metrics.counter("etcd_mvcc_txn_total", done::txns).help("Transactions with more than one operation.");
+        metrics.gauge("etcd_debugging_mvcc_total_put_size_in_bytes", done::putBytes)
                 .help("Total size of the keys and values put, in bytes.");
-        metrics.counter("etcd_debugging_mvcc_db_compaction_keys_total", done.compactedRevisions::sum)
+        metrics.counter("etcd_debugging_mvcc_db_compaction_keys_total", done::compactedRevisions)
                 .help("Key revisions deleted by compactions.");
         metrics.gauge("etcd_debugging_mvcc_keys_total", kv::liveKeys).help("Number of keys.");
         metrics.gauge("etcd_debugging_mvcc_current_revision", kv::revision).help("Current revision.");
         metrics.gauge("etcd_debugging_mvcc_compact_revision", kv::compactRevision)
                 .help("Revision of the last compaction.");
         LeaseCounts counts = leases.counts();
-        metrics.counter("etcd_debugging_lease_granted_total", counts.granted::sum)
-                .help("Leases granted.");
+        metrics.counter("etcd_debugging_lease_granted_total", counts::granted).help("Leases granted.");
         counts.onGrant(metrics.histogram(
                 "etcd_debugging_lease_ttl_total", "TTLs of the leases granted, in seconds.", 1, 24)::record);
-        metrics.counter("etcd_debugging_lease_renewed_total", counts.renewed::sum)
+        metrics.counter("etcd_debugging_lease_renewed_total", counts::renewed)
                 .help("Lease renewals processed by this member as leader.");
-        metrics.counter("etcd_debugging_lease_revoked_total", counts.revoked::sum)
-                .help("Leases revoked or expired.");
-        metrics.counter("etcd_debugging_server_lease_expired_total", counts.expired::sum)
+        metrics.counter("etcd_debugging_lease_revoked_total", counts::revoked).help("Leases revoked or expired.");
+        metrics.counter("etcd_debugging_server_lease_expired_total", counts::expired)
                 .help("Leases that expired.");
     }
 

@@ -35,17 +35,14 @@ final class PeerLink {
     /** Pause between the response to a round-trip probe and the next probe. */
     private static final long PROBE_INTERVAL_MS = 5_000;
 
-    final LongAdder sentBytes = new LongAdder();
-    /** Number of messages refused by {@link #send}, and of lost connections. */
-    final LongAdder sentFailures = new LongAdder();
-    /** Number of lost connections. */
-    final LongAdder disconnects = new LongAdder();
-
     private final Parts parts;
     private final long peer;
     private final StreamKind stream;
     private final List<HttpUrl> urls;
     private final SendQueue queue;
+    private final LongAdder sentBytes = new LongAdder();
+    private final LongAdder sentFailures = new LongAdder();
+    private final LongAdder disconnects = new LongAdder();
     private volatile List<HttpUrl> reportedUrls = List.of();
     private final AtomicBoolean drainPending = new AtomicBoolean();
     private volatile boolean up;
@@ -121,6 +118,21 @@ final class PeerLink {
 
     boolean isUp() {
         return up;
+    }
+
+    /** Any thread. */
+    long sentBytes() {
+        return sentBytes.sum();
+    }
+
+    /** Number of messages refused by {@link #send}, and of lost connections. Any thread. */
+    long sentFailures() {
+        return sentFailures.sum();
+    }
+
+    /** Number of lost connections. Any thread. */
+    long disconnects() {
+        return disconnects.sum();
     }
 
     /** Whether the stream has been connected for this long without a break. Any thread. */

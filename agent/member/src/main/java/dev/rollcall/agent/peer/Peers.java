@@ -116,11 +116,15 @@ public final class Peers implements PeerCalls {
             LongAdder receivedBytes,
             LongAdder receivedFailures) {
         PeerTraffic traffic() {
-            long sent = consensus.sentBytes.sum() + calls.sentBytes.sum() + snapshots.sentBytes.sum();
-            long unsent = consensus.sentFailures.sum() + calls.sentFailures.sum() + snapshots.sentFailures.sum();
-            long disconnects = consensus.disconnects.sum();
+            long sentBytes = consensus.sentBytes() + calls.sentBytes() + snapshots.sentBytes();
+            long sentFailures = consensus.sentFailures() + calls.sentFailures() + snapshots.sentFailures();
             return new PeerTraffic(
-                    consensus.isUp(), disconnects, sent, receivedBytes.sum(), unsent, receivedFailures.sum());
+                    consensus.isUp(),
+                    consensus.disconnects(),
+                    sentBytes,
+                    receivedBytes.sum(),
+                    sentFailures,
+                    receivedFailures.sum());
         }
 
         void forEach(Consumer<PeerLink> action) {

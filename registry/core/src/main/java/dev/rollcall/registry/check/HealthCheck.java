@@ -147,7 +147,7 @@ final class HealthCheck {
      */
     void report(Status status, String text) {
         if (!(source instanceof ReportTimer timer)) {
-            throw new InvalidServiceException("check " + id() + " of " + owner.instance + " is run by the agent ("
+            throw new InvalidServiceException("check " + id() + " of " + owner.instance() + " is run by the agent ("
                     + definition.type().text() + "): only ttl checks accept reports");
         }
         CheckResult result = new CheckResult(outcomeOf(status), text);
@@ -376,6 +376,6 @@ final class HealthCheck {
     /** Returns a description for log lines. */
     @Override
     public String toString() {
-        return "check " + definition.action().publicTarget() + " of " + owner.instance;
+        return "check " + definition.action().publicTarget() + " of " + owner.instance();
     }
 }

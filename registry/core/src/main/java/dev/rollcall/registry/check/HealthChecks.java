@@ -36,10 +36,8 @@ public final class HealthChecks {
     final Probes probes;
     final Runnable onStatus;
 
-    /** Service and id of the checked instance, for log lines. */
-    String instance = "";
-
     private List<HealthCheck> checks = List.of();
+    private String instance = "";
     private boolean started;
 
     /**
@@ -327,5 +325,10 @@ public final class HealthChecks {
                 .sorted(Comparator.comparing(check -> check.definition().setsTag()))
                 .map(HealthCheck::view)
                 .toList();
+    }
+
+    /** Service and id of the checked instance, for log lines. */
+    String instance() {
+        return instance;
     }
 }

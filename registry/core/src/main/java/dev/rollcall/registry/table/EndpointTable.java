@@ -357,7 +357,7 @@ public final class EndpointTable implements Lookup {
     /** Returns the milliseconds since the table was last known to be current. */
     @Override
     public long ageMs() {
-        return scope.currency.ageMs(loop.nanoTime());
+        return scope.currency().ageMs(loop.nanoTime());
     }
 
     /** Returns the error of the last query to the store, which runs every few seconds; null if it succeeded. */
@@ -368,7 +368,7 @@ public final class EndpointTable implements Lookup {
 
     /** Returns the exception of {@link #storeFailure}. */
     public @Nullable Throwable storeError() {
-        return scope.currency.failure();
+        return scope.currency().failure();
     }
 
     /**
@@ -377,13 +377,13 @@ public final class EndpointTable implements Lookup {
      */
     @Override
     public boolean isStale() {
-        return !scope.currency.isConfirmed();
+        return !scope.currency().isConfirmed();
     }
 
     /** Whether the table may lack recent changes: it {@link #isStale}, or the store does not respond. */
     @Override
     public boolean isOutdated() {
-        return scope.currency.isOutdated(loop.nanoTime());
+        return scope.currency().isOutdated(loop.nanoTime());
     }
 
     /**
@@ -551,7 +551,7 @@ public final class EndpointTable implements Lookup {
     /** Whether clients of this agent use a service. */
     boolean isUsed(String service) {
         // The clients of a whole site use what its importer holds.
-        return onChange != null || topics.hasSubscribers(service) || model.losses.isLookedUp(service);
+        return onChange != null || topics.hasSubscribers(service) || model.isLookedUp(service);
     }
 
     void publish(Set<String> services, boolean reset) {

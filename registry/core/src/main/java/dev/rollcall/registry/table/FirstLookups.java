@@ -70,7 +70,7 @@ final class FirstLookups {
     boolean isAbsent(String service) {
         // Under a default rule, a name that only another site has needs a view too.
         boolean mayFailOver = table.model().directory().defaults().failover() != null;
-        boolean absent = !mayFailOver && watch != null && watch.lacks(service) && !held.isOutdated();
+        boolean absent = !mayFailOver && watch != null && watch.lacks(service) && !held.isOutdated(loop.nanoTime());
         watchUsedMs = absent ? loop.monotonicMs() : watchUsedMs;
         return absent;
     }

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.table;
 
+import java.util.function.Predicate;
 import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.net.store.RetryQueue;
 import dev.rollcall.registry.loop.EventLoopExecutor;
@@ -20,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The single services of a table, each with a {@link TableFeed}. It drops those that are not used, and probes the store once
- * for all. The table is as current as its oldest service. Confined to its loop.
+ * for all. The table is as current as its oldest service. Confined to its loop, except as a {@link Currency}.
  */
-final class HeldServices {
+final class HeldServices implements Currency {
     /** Limit of the services; pinned ones and those with subscribers are held beyond it. */
     static final int MAX_SERVICES = 1_000;
 
@@ -40,10 +41,12 @@ final class HeldServices {
     private final TableModel model;
     private final RetryQueue retries;
     private final ServiceUses uses;
-    private final TableScope scope;
+    private final Predicate<String> isNeeded;
+    private final Runnable namesChanged;
     /** The next one to be audited comes first. */
     private final Map<String, Held> services = new LinkedHashMap<>();
 
+    private volatile Currency currency;
     private @Nullable Held audited;
     private long timer = -1;
     private long auditNanos;
@@ -69,14 +72,17 @@ final class HeldServices {
         void protectionChanged();
     }
 
-    HeldServices(Table table, TableScope scope, ServiceUses uses) {
+    /** @param isNeeded whether a service is held without lookups */
+    HeldServices(Table table, Currency earlier, ServiceUses uses, Predicate<String> isNeeded, Runnable namesChanged) {
         this.table = table;
         this.loop = table.loop();
         this.model = table.model();
         this.retries = new RetryQueue(loop, () -> 0);
         this.uses = uses;
-        this.scope = scope;
+        this.isNeeded = isNeeded;
+        this.namesChanged = namesChanged;
         this.generation = model.snapshot().version().generation();
+        this.currency = new Fixed(earlier.isConfirmed(), earlier.currentNanos(), earlier.failure());
     }
 
     /** Follows these services until they are unused, also if the store has no quorum. */
@@ -122,7 +128,7 @@ final class HeldServices {
     /** Returns the services that are worth holding after a restart. */
     Set<String> names() {
         Set<String> names = new HashSet<>(services.keySet());
-        names.removeIf(name -> name.equals(NONE) || (isEmpty(name) && !scope.isNeeded(name)));
+        names.removeIf(name -> name.equals(NONE) || (isEmpty(name) && !isNeeded.test(name)));
         return names;
     }
 
@@ -135,7 +141,7 @@ final class HeldServices {
     void relistIncomplete() {
         services.values().stream()
                 .filter(held -> model.snapshot().isIncomplete(held.name))
-                .forEach(held -> held.feed.mirror.relist());
+                .forEach(held -> held.feed.relist());
     }
 
     /** Stops following. The model keeps the services. */
@@ -147,8 +153,19 @@ final class HeldServices {
         all.forEach(held -> held.close("the table is closed"));
     }
 
-    boolean isOutdated() {
-        return scope.currency.isOutdated(loop.nanoTime());
+    @Override
+    public boolean isConfirmed() {
+        return currency.isConfirmed();
+    }
+
+    @Override
+    public long currentNanos() {
+        return currency.currentNanos();
+    }
+
+    @Override
+    public @Nullable Throwable failure() {
+        return currency.failure();
     }
 
     private void tick() {
@@ -156,7 +173,7 @@ final class HeldServices {
         long nowMs = loop.monotonicMs();
         uses.advance(nowMs);
         // A service that is dropped during an outage could not be loaded again.
-        boolean outdated = isOutdated();
+        boolean outdated = isOutdated(loop.nanoTime());
         wasOutdated |= outdated;
         for (Held held : List.copyOf(services.values())) {
             if (outdated || !held.isDroppable()) {
@@ -166,8 +183,9 @@ final class HeldServices {
             }
         }
         long sinceAuditMs = (loop.nanoTime() - auditNanos) / 1_000_000;
-        boolean due = sinceAuditMs >= 2 * table.store().spreadMs();
-        if (outdated || due || scope.currency.ageMs(loop.nanoTime()) > CONFIRMED_MS) {
+        if (outdated
+                || ageMs(loop.nanoTime()) > CONFIRMED_MS
+                || sinceAuditMs >= 2 * table.store().spreadMs()) {
             audit(outdated);
         }
     }
@@ -187,7 +205,7 @@ final class HeldServices {
 
     private void audit(boolean outdated) {
         for (Held held : services.values()) {
-            if ((!held.name.equals(NONE) || services.size() == 1 || outdated) && held.feed.mirror.audit()) {
+            if ((!held.name.equals(NONE) || services.size() == 1 || outdated) && held.feed.audit()) {
                 auditNanos = loop.nanoTime();
                 audited = held;
                 services.remove(held.name);
@@ -202,7 +220,7 @@ final class HeldServices {
         uses.forget(held.name);
         model.drop(held.name);
         held.close(reason);
-        scope.saveNames();
+        namesChanged.run();
         refreshSoon();
     }
 
@@ -255,8 +273,8 @@ final class HeldServices {
                 failure = failure == null ? held.feed.failure() : failure;
             }
         }
-        scope.currency = new Currency.Fixed(confirmed, oldestNanos, failure);
-        boolean outdated = isOutdated();
+        currency = new Fixed(confirmed, oldestNanos, failure);
+        boolean outdated = isOutdated(loop.nanoTime());
         boolean back = wasOutdated && !outdated;
         wasOutdated = outdated;
         if (loaded && (back || !announced)) {
@@ -278,13 +296,13 @@ final class HeldServices {
             this.name = name;
             this.lasting = lasting;
             boolean known = name.equals(NONE) || model.snapshot().holds(name);
-            Currency earlier = known ? scope.currency : new Currency.Fixed(false, loop.nanoTime(), null);
+            Currency earlier = known ? currency : new Fixed(false, loop.nanoTime(), null);
             this.feed = new TableFeed(table, name, earlier, this);
-            feed.mirror.retryingIn(retries);
+            feed.retryingIn(retries);
         }
 
         boolean isDroppable() {
-            return !name.equals(NONE) && !scope.isNeeded(name);
+            return !name.equals(NONE) && !isNeeded.test(name);
         }
 
         @Override
@@ -293,7 +311,7 @@ final class HeldServices {
                 generation = model.snapshot().version().generation();
                 services.values().stream().filter(other -> other != this).forEach(other -> other.feed.start(false));
             }
-            scope.saveNames();
+            namesChanged.run();
             refreshSoon();
             updated(changed, true);
             loaded.tryComplete();
@@ -308,7 +326,7 @@ final class HeldServices {
             ServiceView view = model.snapshot().view(name);
             if (empty != view.instances().isEmpty()) {
                 empty = !empty;
-                scope.saveNames();
+                namesChanged.run();
             }
             if (view.isProtected() && confirmation == null) {
                 awaitConfirmation(feed.revision());
@@ -341,14 +359,14 @@ final class HeldServices {
         public void confirmed() {
             if (audited == this) {
                 audited = null;
-                services.values().forEach(held -> held.feed.mirror.identifyLike(feed.mirror));
+                services.values().forEach(held -> held.feed.identifyLike(feed));
                 HeldServices.this.extend(feed.currentNanos());
             }
             refreshSoon();
         }
 
         private void extend(long askedNanos) {
-            feed.mirror.extend(askedNanos);
+            feed.extend(askedNanos);
             if (!model.snapshot().view(name).isProtected()) {
                 endConfirmation();
             }

@@ -44,9 +44,7 @@ final class MassLossProtection {
     /** The losses that are or can become suspects, by {@code host:port}. */
     private final Map<String, Set<Loss>> lossesByAddress = new HashMap<>();
 
-    /** Callers remove the instance of a replaced or deleted record, before {@link #registered} and {@link #lost}. */
-    final StoredAddresses stored = new StoredAddresses();
-
+    private final StoredAddresses stored = new StoredAddresses();
     private final BudgetShares shares = new BudgetShares();
 
     private final Set<String> changed = new HashSet<>();
@@ -74,6 +72,11 @@ final class MassLossProtection {
 
     boolean hasSuspects() {
         return services.values().stream().anyMatch(lost -> lost.suspects() > 0);
+    }
+
+    /** Whether a lost instance has a record again. */
+    boolean isStored(Instance lost) {
+        return stored.contains(lost);
     }
 
     /** Removes the oldest losses of a larger service until another one has enough room. Returns false if there is no larger one. */
@@ -175,6 +178,16 @@ final class MassLossProtection {
                 changed.add(service);
             }
         }
+    }
+
+    /** The record of an instance was replaced or deleted; precedes {@link #registered} and {@link #lost}. */
+    void unregistered(Instance instance) {
+        stored.remove(instance);
+    }
+
+    /** All records are replaced by those of a list. */
+    void allUnregistered() {
+        stored.clear();
     }
 
     /** A record was written. It replaces the suspect with its id, and suspects at its address. */

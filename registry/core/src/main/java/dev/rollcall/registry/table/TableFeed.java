@@ -2,6 +2,7 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.net.store.HistoryLostException;
 import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.net.store.RetryQueue;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -31,12 +32,11 @@ final class TableFeed implements Currency {
 
     private static final long STALE_LIST_INTERVAL_MS = 5_000;
 
-    final KeyMirror<Change> mirror;
-
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final TableModel model;
     private final Sink sink;
+    private final KeyMirror<Change> mirror;
     private final @Nullable String service;
     private final String prefix;
     /** Whether the model had confirmed content before this feed. */
@@ -114,6 +114,11 @@ final class TableFeed implements Currency {
         return mirror.failure();
     }
 
+    /** See {@link KeyMirror#retryingIn}. */
+    void retryingIn(RetryQueue queue) {
+        mirror.retryingIn(queue);
+    }
+
     /** Returns the revision of the last list or change; 0 before the first list. */
     long revision() {
         return revision;
@@ -125,6 +130,26 @@ final class TableFeed implements Currency {
         if (mayBeStale && !continued) {
             loop.after(STALE_LIST_DELAY_MS, this::listStale);
         }
+    }
+
+    /** Lists the instances again, unless a list is being read. */
+    void relist() {
+        mirror.relist();
+    }
+
+    /** See {@link KeyMirror#audit}. */
+    boolean audit() {
+        return mirror.audit();
+    }
+
+    /** See {@link KeyMirror#identifyLike}. */
+    void identifyLike(TableFeed other) {
+        mirror.identifyLike(other.mirror);
+    }
+
+    /** See {@link KeyMirror#extend}. */
+    void extend(long askedNanos) {
+        mirror.extend(askedNanos);
     }
 
     void close() {

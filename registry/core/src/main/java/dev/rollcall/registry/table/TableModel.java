@@ -42,7 +42,7 @@ final class TableModel {
     private static final Logger LOG = LoggerFactory.getLogger(TableModel.class);
 
     private final MassLossProtection protection;
-    final LossTracker losses;
+    private final LossTracker losses;
     final RecordReader records = new RecordReader();
     private final ServiceViews views = new ServiceViews();
     private TableSpace space = new TableSpace();
@@ -115,7 +115,7 @@ final class TableModel {
 
     /** Returns the memory that the stored instances of a service would take if they shared no texts. */
     long bytesOf(String service) {
-        return space.shares.of(service);
+        return space.shares().of(service);
     }
 
     /** Whether records were left out that a new list would add, or that no longer exist. */
@@ -277,7 +277,8 @@ final class TableModel {
             long reserve = spareBytes() / 8;
             boolean takesReserve = needed > spareBytes() - reserve && changedBytes > reserve;
             return needed <= spareBytes()
-                    && (!takesReserve || (listedSpace.shares.of(name) <= maxBytes / 8 && !listedSpace.isLargest(name)));
+                    && (!takesReserve
+                            || (listedSpace.shares().of(name) <= maxBytes / 8 && !listedSpace.isLargest(name)));
         }
 
         private void remove(Instance displaced) {
@@ -415,7 +416,7 @@ final class TableModel {
     /** Compares a list with the current content. */
     private void trackLosses(Load load, boolean wasConfirmed) {
         Map<String, SortedMap<String, Instance>> listed = load.listed;
-        protection.stored.clear();
+        protection.allUnregistered();
         for (ServiceView view : views.byName().values()) {
             SortedMap<String, Instance> now = listed.getOrDefault(view.name(), Collections.emptySortedMap());
             boolean gone = wasConfirmed && !space.omissions().concern(view.name());
@@ -504,7 +505,7 @@ final class TableModel {
     private @Nullable Instance unregister(SortedMap<String, Instance> instances, String id) {
         Instance last = instances.remove(id);
         if (last != null) {
-            protection.stored.remove(last);
+            protection.unregistered(last);
             space.remove(last);
         }
         return last;
@@ -517,13 +518,13 @@ final class TableModel {
         }
         boolean added = space.add(instance, storedLimit(), touched::instancesOf, displaced -> {
             touched.instancesOf(displaced.service()).remove(displaced.id());
-            protection.stored.remove(displaced);
+            protection.unregistered(displaced);
             removed(displaced, false);
         });
         if (added) {
             touched.instancesOf(instance.service()).put(instance.id(), instance);
         } else {
-            protection.stored.remove(instance);
+            protection.unregistered(instance);
             removed(instance, false);
         }
     }
@@ -571,6 +572,11 @@ final class TableModel {
         return Math.max(views.index(), snapshot.revision()) + 1;
     }
 
+    /** Whether a protected service was looked up recently. */
+    boolean isLookedUp(String service) {
+        return losses.isLookedUp(service);
+    }
+
     private boolean replaceService(
             String name, List<Instance> instances, long lastWrite, long revision, long minIndex) {
         ServiceView before = snapshot.view(name);
@@ -602,7 +608,7 @@ final class TableModel {
 
     private void publish(long revision) {
         usage = new Usage(space.bytes() + protection.bytes(), space.ordinaryBytes(), space.ordinaryInstances());
-        largest = isNearLimit(space.bytes()) ? space.shares.largest() : null;
+        largest = isNearLimit(space.bytes()) ? space.shares().largest() : null;
         snapshot = new TableSnapshot(views, revision, space.omissions(), losses::lookedUp);
     }
 

@@ -42,9 +42,6 @@ final class TableScope {
     private static final int MAX_USED_SERVICES = 10_000;
     private static final long NOT_COUNTED = -1;
 
-    /** The feed of all services, or the last state that the {@link HeldServices} have set. Read on any thread. */
-    volatile Currency currency;
-
     private final HeldServices.Table table;
     private final EventLoopExecutor loop;
     private final TableModel model;
@@ -56,6 +53,7 @@ final class TableScope {
     private final Set<String> loading = new HashSet<>();
 
     private final Backoff countRetries;
+    private volatile Currency currency;
     private @Nullable TableFeed all;
     private @Nullable Part part;
     /** Completes when the list of all services has arrived or is given up. */
@@ -90,6 +88,11 @@ final class TableScope {
         this.nextCountMs = loop.monotonicMs();
         this.nextListMs = loop.monotonicMs() - 2 * MAX_LIST_INTERVAL_MS;
         uses.advance(loop.monotonicMs());
+    }
+
+    /** Thread-safe. */
+    Currency currency() {
+        return currency;
     }
 
     /** Whether the store had instances when they were last counted. Thread-safe. */
@@ -256,9 +259,9 @@ final class TableScope {
         names.removeIf(name -> !DnsLabel.isLegal(name));
         closeFeeds();
         model.keepOnly(names);
-        HeldServices held = new HeldServices(table, this, uses);
+        HeldServices held = new HeldServices(table, currency, uses, this::isNeeded, this::saveNames);
         part = new Part(held, new FirstLookups(table, held, this::registryChanged));
-        currency = new Currency.Fixed(currency.isConfirmed(), currency.currentNanos(), currency.failure());
+        currency = held;
         held.start(names);
         listed.tryComplete();
         if (currency.isConfirmed()) {
@@ -266,13 +269,12 @@ final class TableScope {
         }
     }
 
-    /** Whether a service is held without lookups. */
-    boolean isNeeded(String service) {
+    private boolean isNeeded(String service) {
         return topics.hasSubscribers(service)
                 || (options != null && options.pinned().contains(service));
     }
 
-    void saveNames() {
+    private void saveNames() {
         Part current = part;
         if (current != null) {
             saved.save(() -> current.equals(part) ? current.held().names() : saved.names());
@@ -363,7 +365,7 @@ final class TableScope {
     /** Lists again what is incomplete. */
     void relist() {
         if (all != null) {
-            all.mirror.relist();
+            all.relist();
         } else if (part != null) {
             part.held().relistIncomplete();
         }

@@ -23,7 +23,7 @@ final class TableSpace {
             .thenComparing(entry -> entry.instance().service())
             .thenComparing(entry -> entry.instance().id()));
     private final SharedTexts texts = new SharedTexts();
-    final BudgetShares shares = new BudgetShares();
+    private final BudgetShares shares = new BudgetShares();
     /** Without the shared texts. */
     private long ownBytes;
 
@@ -39,6 +39,10 @@ final class TableSpace {
 
     long bytes() {
         return ownBytes + texts.bytes();
+    }
+
+    BudgetShares shares() {
+        return shares;
     }
 
     long ordinaryBytes() {

@@ -110,7 +110,7 @@ final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load
         // An older record of the same agent has shared the port with the lost instance.
         if (ofSameAgent && pair.createRevision() > lossRevision) {
             loop.after(RETURN_MS, () -> {
-                protection.addressTaken(address, lost -> !protection.stored.contains(lost), loop.monotonicMs());
+                protection.addressTaken(address, lost -> !protection.isStored(lost), loop.monotonicMs());
                 table.events().protectionChanged();
             });
         }

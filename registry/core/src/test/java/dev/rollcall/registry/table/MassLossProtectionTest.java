@@ -454,13 +454,13 @@ class MassLossProtectionTest {
     void remembersLookupsOfProtectedServices() {
         register("a", "b", "c");
         view();
-        assertFalse(model.losses.isLookedUp("orders"));
+        assertFalse(model.isLookedUp("orders"));
         lose("a", "b", "c");
-        assertFalse(model.losses.isLookedUp("orders"));
+        assertFalse(model.isLookedUp("orders"));
         view();
-        assertTrue(model.losses.isLookedUp("orders"));
+        assertTrue(model.isLookedUp("orders"));
         pass(60 * SECOND);
-        assertFalse(model.losses.isLookedUp("orders"));
+        assertFalse(model.isLookedUp("orders"));
     }
 
     // Steps of a scenario.

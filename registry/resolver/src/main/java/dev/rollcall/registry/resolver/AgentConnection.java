@@ -83,7 +83,7 @@ final class AgentConnection {
     /** Opens a connection with the TLS settings of the options. */
     private Future<HttpClientConnection> open(Authority agent) {
         HttpConnectOptions to = new HttpConnectOptions().setHost(agent.host()).setPort(agent.port());
-        PemFiles files = options.tls;
+        PemFiles files = options.tls();
         return files != null
                 ? readTls(files.ca(), files.certificate(), files.key())
                         .compose(tls -> open(to.setSsl(true).setSslOptions(tls)))
@@ -161,7 +161,8 @@ final class AgentConnection {
     }
 
     private Authority agent() {
-        return options.agents.get(Math.floorMod(agentIndex, options.agents.size()));
+        return options.agentAddresses()
+                .get(Math.floorMod(agentIndex, options.agentAddresses().size()));
     }
 
     /** Reads the certificates for each new connection, so that replaced files need no restart. */

@@ -36,7 +36,7 @@ record EndpointBalancer(RollcallOptions options, Function<String, ServiceTraffic
         }
         ServiceTraffic traffic = servers.get(0).unwrap() instanceof ServiceEndpoint first
                 ? services.apply(first.service())
-                : new ServiceTraffic(options.ejection);
+                : new ServiceTraffic(options.ejection());
         List<ServerSelection.Server> members = new ArrayList<>();
         for (ServerEndpoint server : servers) {
             if (server.unwrap() instanceof ServiceEndpoint endpoint) {
@@ -50,7 +50,7 @@ record EndpointBalancer(RollcallOptions options, Function<String, ServiceTraffic
             }
         }
         int firstPick = ThreadLocalRandom.current().nextInt(1 << 20);
-        ServerSelection selection = new ServerSelection(traffic.health, options.zone, members, firstPick, nanoClock);
+        ServerSelection selection = new ServerSelection(traffic.health, options.zone(), members, firstPick, nanoClock);
         return new ServerSelector() {
             @Override
             public int select() {
@@ -101,7 +101,7 @@ record EndpointBalancer(RollcallOptions options, Function<String, ServiceTraffic
                     server.traffic.health.connectFailed(server.health, attempt.generation, nanoClock.getAsLong());
                 }
             }
-            options.observer.failed(server.endpoint, attempt.sent, failure);
+            options.observer().failed(server.endpoint, attempt.sent, failure);
         }
 
         @Override
@@ -113,7 +113,7 @@ record EndpointBalancer(RollcallOptions options, Function<String, ServiceTraffic
             attempt.completed = true;
             server.traffic.responded.increment();
             server.traffic.health.responded(server.health, attempt.generation, nanoClock.getAsLong());
-            options.observer.responded(server.endpoint);
+            options.observer().responded(server.endpoint);
         }
     }
 

@@ -22,23 +22,18 @@ public final class RollcallOptions {
     private static final String HTTPS = "https://";
 
     // Modified only while a copy is created.
-    List<Authority> agents = List.of();
-
-    @Nullable
-    PemFiles tls;
-
+    private List<Authority> agents = List.of();
+    private @Nullable PemFiles tls;
     private Duration firstListTimeout = Duration.ofSeconds(5);
     private Duration silenceTimeout = Duration.ofSeconds(40);
     private Duration maxBackoff = Duration.ofSeconds(5);
     private int maxServices = 1_000;
-    String zone = "";
-    EjectionPolicy ejection = EjectionPolicy.DEFAULT;
+    private String zone = "";
+    private EjectionPolicy ejection = EjectionPolicy.DEFAULT;
     // Off by default: a library should not write files unasked, and no directory suits all hosts.
-    @Nullable
-    Path cacheDirectory;
-
-    Duration cacheMaxAge = Duration.ofHours(1);
-    RequestObserver observer = RequestObserver.NONE;
+    private @Nullable Path cacheDirectory;
+    private Duration cacheMaxAge = Duration.ofHours(1);
+    private RequestObserver observer = RequestObserver.NONE;
 
     private @Nullable String token;
 
@@ -201,6 +196,15 @@ public final class RollcallOptions {
         return token == null ? builder : builder.token(token);
     }
 
+    List<Authority> agentAddresses() {
+        return agents;
+    }
+
+    @Nullable
+    PemFiles tls() {
+        return tls;
+    }
+
     /** See {@link #withFirstListTimeout}. */
     public Duration firstListTimeout() {
         return firstListTimeout;
@@ -219,6 +223,27 @@ public final class RollcallOptions {
     /** See {@link #withMaxServices}. */
     public int maxServices() {
         return maxServices;
+    }
+
+    String zone() {
+        return zone;
+    }
+
+    EjectionPolicy ejection() {
+        return ejection;
+    }
+
+    @Nullable
+    Path cacheDirectory() {
+        return cacheDirectory;
+    }
+
+    Duration cacheMaxAge() {
+        return cacheMaxAge;
+    }
+
+    RequestObserver observer() {
+        return observer;
     }
 
     /** Options are equal if all settings are. */

@@ -54,12 +54,12 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
     final RollcallOptions options;
     final AgentConnection link;
     final FollowedList.Settings settings;
-    final List<ServiceFeed.Listener> listeners = new CopyOnWriteArrayList<>();
 
     private final Context context;
     private final EndpointBalancer balancer;
     private final @Nullable EndpointCache cache;
     private final Map<String, ServiceFeed> feeds = new ConcurrentHashMap<>();
+    private final List<ServiceFeed.Listener> listeners = new CopyOnWriteArrayList<>();
     private volatile boolean closed;
 
     private RollcallResolver(Vertx vertx, RollcallOptions options) {
@@ -67,9 +67,9 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         this.context = vertx.getOrCreateContext();
         this.options = options;
         this.balancer = new EndpointBalancer(options, this::traffic, System::nanoTime);
-        Path directory = options.cacheDirectory;
+        Path directory = options.cacheDirectory();
         System.Logger log = new Slf4jLogger(ServiceFeed.class);
-        this.cache = directory == null ? null : new EndpointCache(directory, options.cacheMaxAge, log);
+        this.cache = directory == null ? null : new EndpointCache(directory, options.cacheMaxAge(), log);
         this.settings = new FollowedList.Settings(
                 task -> context.runOnContext(v -> task.run()), options.firstListTimeout(), cache, log);
         this.link = new AgentConnection(
@@ -186,7 +186,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
 
     private ServiceTraffic traffic(String service) {
         ServiceFeed feed = feeds.get(TargetText.key(service));
-        return feed != null ? feed.traffic : new ServiceTraffic(options.ejection);
+        return feed != null ? feed.traffic : new ServiceTraffic(options.ejection());
     }
 
     private void dropSilentConnection() {
@@ -214,7 +214,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         if (feeds.size() >= options.maxServices()) {
             evictUnusedFeed(service);
         }
-        ServiceFeed feed = new ServiceFeed(service, this);
+        ServiceFeed feed = new ServiceFeed(service, this, listeners);
         feeds.put(service, feed);
         context.runOnContext(v -> feed.start(link.connection()));
         return feed;
@@ -229,7 +229,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         var emptyFirst = Comparator.comparing(ServiceFeed::isEmpty).reversed();
         ServiceFeed unused = feeds.values().stream()
                 .filter(feed -> feed.isEmpty() || TargetText.maySelect(feed.service))
-                .min(emptyFirst.thenComparingLong(feed -> feed.lastUsedNanos))
+                .min(emptyFirst.thenComparingLong(ServiceFeed::lastUsedNanos))
                 .orElseThrow(() -> new NoEndpointsException(wanted, refusal));
         feeds.remove(unused.service);
         context.runOnContext(v -> unused.close(true));

@@ -49,7 +49,7 @@ record ServiceEndpointResolver<E>(Function<String, ServiceFeed> feeds)
 
     @Override
     public boolean isValid(Balanced<E> state) {
-        return !state.feed.closed;
+        return !state.feed.isClosed();
     }
 
     @Override

@@ -22,12 +22,13 @@ final class ServiceFeed {
     final ServiceTraffic traffic;
 
     private final RollcallResolver resolver;
+    private final Iterable<Listener> listeners;
 
     private final Set<Promise<List<ServiceEndpoint>>> waiting = ConcurrentHashMap.newKeySet();
 
     private volatile @Nullable List<ServiceEndpoint> current;
-    volatile long lastUsedNanos = System.nanoTime();
-    volatile boolean closed;
+    private volatile long lastUsedNanos = System.nanoTime();
+    private volatile boolean closed;
 
     /** Receives changes of the services that are followed. Called in the resolver's context. */
     interface Listener {
@@ -39,12 +40,13 @@ final class ServiceFeed {
         void closed(ServiceFeed feed);
     }
 
-    ServiceFeed(String service, RollcallResolver resolver) {
+    ServiceFeed(String service, RollcallResolver resolver, Iterable<Listener> listeners) {
         this.service = service;
         this.resolver = resolver;
+        this.listeners = listeners;
         this.list = new FollowedList(service, resolver.settings, this::publish);
         this.stream = new ServiceStream(service, resolver, list);
-        this.traffic = new ServiceTraffic(resolver.options.ejection);
+        this.traffic = new ServiceTraffic(resolver.options.ejection());
     }
 
     /** Opens the stream if there is a connection, and reads the cache. */
@@ -98,12 +100,20 @@ final class ServiceFeed {
         return known == null || known.isEmpty();
     }
 
+    long lastUsedNanos() {
+        return lastUsedNanos;
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
     /** Closes the stream and fails pending requests. */
     void close(boolean evicted) {
         closed = true;
         stream.close();
         list.close(evicted);
-        resolver.listeners.forEach(listener -> listener.closed(this));
+        listeners.forEach(listener -> listener.closed(this));
         waiting.forEach(promise -> promise.tryFail(closedException()));
     }
 
@@ -112,7 +122,7 @@ final class ServiceFeed {
         current = endpoints;
         traffic.replace(endpoints);
         if (!endpoints.isEmpty()) {
-            resolver.listeners.forEach(listener -> listener.hasEndpoints(this));
+            listeners.forEach(listener -> listener.hasEndpoints(this));
         }
         waiting.forEach(promise -> promise.tryComplete(endpoints));
     }

@@ -34,7 +34,7 @@ class EndpointBalancerTest {
             observed.add(sent ? "interrupted" : "unreachable");
         }
     });
-    private final ServiceTraffic traffic = new ServiceTraffic(options.ejection);
+    private final ServiceTraffic traffic = new ServiceTraffic(options.ejection());
     private final EndpointBalancer balancer = new EndpointBalancer(options, service -> traffic, nanos::get);
 
     @Test

@@ -39,7 +39,7 @@ record FailoverBenchmark(boolean silent) implements Benchmark {
         int trials = context.options().trials;
         String what = (silent ? "leader's machine silent" : "kill -9 of the leader") + " to next acknowledged put";
         Row row = context.addRow(what, trials, Goal.atMost(Metric.TIME_MS, silent ? 1 : 0.4));
-        row.remarks.add("medians of " + trials + " trials; default timeouts on both");
+        row.addRemark("medians of " + trials + " trials; default timeouts on both");
         context.withBothClusters(both -> {
             for (int trial = 1; trial <= trials; trial++) {
                 int number = trial;

@@ -25,7 +25,7 @@ final class LeaseExpiryBenchmark implements Benchmark {
         String what = String.format(
                 Locale.ROOT, "%,d leases that expire together: all gone; puts meanwhile", context.options().leases);
         Row row = context.addRow(what, 1, Goal.atMost(Metric.TIME_MS, 0.5), Goal.atMost(Metric.P99, 0.5));
-        row.remarks.add("p99 is that of " + PUTS_PER_S + " puts a second, counted from when each was due,"
+        row.addRemark("p99 is that of " + PUTS_PER_S + " puts a second, counted from when each was due,"
                 + " from the first lease's due time until all are gone");
         LoadOptions options = CompareOptions.load(CONNECTIONS, context.options().leases, KEY_SPACE, 1)
                 .withRate(PUTS_PER_S);
@@ -45,7 +45,7 @@ final class LeaseExpiryBenchmark implements Benchmark {
         row.add(product, Metric.TIME_MS, expiryMs);
         row.add(product, Metric.P99, puts.percentileMs(99));
         if (puts.failed() > 0) {
-            row.errors.add(product + ", puts meanwhile: " + puts.errors());
+            row.addError(product + ", puts meanwhile: " + puts.errors());
         }
         context.log(
                 "%d node(s), %s, %-8s  all expired after %,.0f ms, puts meanwhile %,d, p99 %.2f ms",

@@ -132,7 +132,7 @@ final class LoadBenchmark {
         to.add(product, Metric.MEMORY, cluster.residentMb());
         String errors = result.failed() == 0 ? "" : ", " + result.failed() + " errors: " + result.errors();
         if (!errors.isEmpty()) {
-            to.errors.add(product + ", round " + number + errors);
+            to.addError(product + ", round " + number + errors);
         }
         context.log(
                 "round %d, %d node(s), %s, %-8s  %,9.0f/s  p50 %.2f  p99 %.2f  p99.9 %.2f ms  CPU %.1f us"

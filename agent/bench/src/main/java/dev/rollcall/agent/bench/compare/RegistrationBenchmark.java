@@ -38,7 +38,7 @@ final class RegistrationBenchmark implements Benchmark {
         Goal[] goals = {Goal.atMost(Metric.P50, MAX_RATIO), Goal.atMost(Metric.P99, MAX_RATIO)};
         Row watches = context.addRow("register at one member to visible in a watch at another", rounds, goals);
         Row lookups = context.addRow("register at one member to visible through another's lookup", rounds, goals);
-        lookups.remarks.add("etcd has no lookup; its side is that of the watch");
+        lookups.addRemark("etcd has no lookup; its side is that of the watch");
         context.withBothClusters(both -> {
             int warmUp = (int) Math.max(1, Math.min(WARM_UP, context.options().warmUp));
             both.inTurn(0, cluster -> {

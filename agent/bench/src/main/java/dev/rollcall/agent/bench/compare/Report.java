@@ -92,7 +92,7 @@ record Report(CompareOptions options, List<String> environment, List<Row> rows, 
     /** Errors and remarks of all rows. */
     static List<String> remarks(List<Row> rows) {
         return rows.stream()
-                .flatMap(row -> Stream.concat(row.errors.stream(), row.remarks.stream())
+                .flatMap(row -> Stream.concat(row.errors().stream(), row.remarks().stream())
                         .map(remark -> row.what + ", " + row.nodes + " node(s): " + remark))
                 .toList();
     }
@@ -135,8 +135,8 @@ record Report(CompareOptions options, List<String> environment, List<Row> rows, 
                 .put("what", row.what)
                 .put("figures", figures)
                 .put("outcome", row.outcomes(row.figures()))
-                .put("remarks", new JsonArray(row.remarks))
-                .put("errors", new JsonArray(row.errors))
+                .put("remarks", new JsonArray(row.remarks()))
+                .put("errors", new JsonArray(row.errors()))
                 .put("failure", row.failure());
     }
 

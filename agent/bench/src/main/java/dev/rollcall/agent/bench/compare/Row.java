@@ -17,16 +17,12 @@ final class Row {
     /** Whether it belongs to the table of loads. */
     final boolean isLoad;
 
-    /** What is needed to read the figures. */
-    final List<String> remarks = new ArrayList<>();
-
-    /** The errors that occurred in the rounds. */
-    final List<String> errors = new ArrayList<>();
-
     private final int rounds;
     private final List<Goal> goals;
     private final Map<Metric, List<Double>> rollcall = new EnumMap<>(Metric.class);
     private final Map<Metric, List<Double>> etcd = new EnumMap<>(Metric.class);
+    private final List<String> remarks = new ArrayList<>();
+    private final List<String> errors = new ArrayList<>();
     private @Nullable String failure;
 
     /** @param rounds intended; with fewer, the row shows the failure */
@@ -41,6 +37,24 @@ final class Row {
     void add(Product product, Metric metric, double value) {
         Map<Metric, List<Double>> samples = product.isRollcall() ? rollcall : etcd;
         samples.computeIfAbsent(metric, key -> new ArrayList<>()).add(value);
+    }
+
+    void addRemark(String remark) {
+        remarks.add(remark);
+    }
+
+    void addError(String error) {
+        errors.add(error);
+    }
+
+    /** What is needed to read the figures. */
+    List<String> remarks() {
+        return List.copyOf(remarks);
+    }
+
+    /** The errors that occurred in the rounds. */
+    List<String> errors() {
+        return List.copyOf(errors);
     }
 
     /** Ends the row with the figures of the rounds so far. Has no effect if it is complete, or has failed before. */

@@ -36,7 +36,7 @@ final class VoterBenchmarks {
     /** Resident memory of idle processes: a single voter, and a Rollcall agent in the client role. */
     static void idleMemory(BenchmarkContext context) throws InterruptedException {
         Row voters = context.addRow("resident memory idle, voter", 1, Goal.absolute(Metric.MEMORY, VOTER_MB));
-        voters.remarks.add(IDLE_S + " s after the start");
+        voters.addRemark(IDLE_S + " s after the start");
         Row clients = context.addRow("resident memory idle, client role", 1, Goal.absolute(Metric.MEMORY, CLIENT_MB));
         context.onNewClusters(0, cluster -> {
             cluster.start();

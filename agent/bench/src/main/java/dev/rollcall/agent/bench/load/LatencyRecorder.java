@@ -12,14 +12,9 @@ final class LatencyRecorder {
     private static final long MAX_NANOS = TimeUnit.HOURS.toNanos(1);
     private static final int MAX_ERRORS = 20;
 
-    /** Latencies of the successful operations, in nanoseconds. */
-    final Histogram latencies = new Histogram(MAX_NANOS, DIGITS);
-
-    /** Number of operations that failed with each error. */
-    final Map<String, Long> errors = new HashMap<>();
-
-    /** When the last operation ended. */
-    long lastNanos = Long.MIN_VALUE;
+    private final Histogram latencies = new Histogram(MAX_NANOS, DIGITS);
+    private final Map<String, Long> errors = new HashMap<>();
+    private long lastNanos = Long.MIN_VALUE;
 
     /** Records the end of an operation; {@code error} is null if it succeeded. */
     void record(long startNanos, long endNanos, @Nullable String error) {
@@ -30,5 +25,20 @@ final class LatencyRecorder {
             boolean listed = errors.containsKey(error) || errors.size() < MAX_ERRORS;
             errors.merge(listed ? error : "other errors", 1L, Long::sum);
         }
+    }
+
+    /** Latencies of the successful operations, in nanoseconds. */
+    Histogram latencies() {
+        return latencies;
+    }
+
+    /** Number of operations that failed with each error. */
+    Map<String, Long> errors() {
+        return errors;
+    }
+
+    /** When the last operation ended. */
+    long lastNanos() {
+        return lastNanos;
     }
 }

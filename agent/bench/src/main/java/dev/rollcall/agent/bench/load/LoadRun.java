@@ -120,9 +120,9 @@ final class LoadRun {
         Map<String, Long> errors = new HashMap<>();
         long lastNanos = startNanos;
         for (LatencyRecorder recorder : recorders.values()) {
-            latencies.add(recorder.latencies);
-            recorder.errors.forEach((error, count) -> errors.merge(error, count, Long::sum));
-            lastNanos = Math.max(lastNanos, recorder.lastNanos);
+            latencies.add(recorder.latencies());
+            recorder.errors().forEach((error, count) -> errors.merge(error, count, Long::sum));
+            lastNanos = Math.max(lastNanos, recorder.lastNanos());
         }
         long failed = errors.values().stream().mapToLong(Long::longValue).sum();
         long missing = total - latencies.getTotalCount() - failed;

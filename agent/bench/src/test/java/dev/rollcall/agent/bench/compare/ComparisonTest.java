@@ -132,7 +132,7 @@ class ComparisonTest {
 
     @Test
     void reportsErrorsOfRounds() {
-        Report report = run(context -> context.addRow("first", ROUNDS).errors.add("etcd, round 1: 3 errors"));
+        Report report = run(context -> context.addRow("first", ROUNDS).addError("etcd, round 1: 3 errors"));
         assertEquals(List.of("first"), unsound(report));
         assertEquals(List.of("first, 1 node(s): etcd, round 1: 3 errors"), Report.remarks(report.rows()));
     }

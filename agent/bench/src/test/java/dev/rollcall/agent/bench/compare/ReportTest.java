@@ -53,7 +53,7 @@ class ReportTest {
         load.add(ETCD, Metric.THROUGHPUT, 1_000);
         load.add(ROLLCALL, Metric.CPU, 12.34);
         load.add(ETCD, Metric.CPU, 10);
-        load.errors.add("etcd, round 2: 3 errors");
+        load.addError("etcd, round 2: 3 errors");
         Row start = new Row(1, "start", false, 1, List.of(Goal.absolute(Metric.TIME_MS, 1_200)));
         start.add(ROLLCALL, Metric.TIME_MS, 1_000);
         start.add(ETCD, Metric.TIME_MS, 500);

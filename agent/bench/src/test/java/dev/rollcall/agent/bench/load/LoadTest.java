@@ -156,9 +156,9 @@ class LoadTest {
             recorder.record(0, 0, "error " + i);
         }
         recorder.record(0, 0, "error 0");
-        assertEquals(21, recorder.errors.size());
-        assertEquals(2, recorder.errors.get("error 0"));
-        assertEquals(980, recorder.errors.get("other errors"));
+        assertEquals(21, recorder.errors().size());
+        assertEquals(2, recorder.errors().get("error 0"));
+        assertEquals(980, recorder.errors().get("other errors"));
     }
 
     @Test
