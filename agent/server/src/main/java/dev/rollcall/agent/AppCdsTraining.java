@@ -144,10 +144,16 @@ public final class AppCdsTraining {
 
     private static void client(List<String> voterFlags, Path directory, int voterPort, int port, int dnsPort)
             throws Exception {
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        String classPath = System.getProperty("java.class.path");
-        List<String> command = new ArrayList<>(List.of(java, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx64m"));
-        command.addAll(List.of("-cp", classPath, AppCdsTraining.class.getName(), STORE, "agent"));
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-Xmx64m",
+                "-cp",
+                System.getProperty("java.class.path"),
+                AppCdsTraining.class.getName(),
+                STORE,
+                "agent"));
         command.addAll(voterFlags);
         Process store = new ProcessBuilder(command)
                 .redirectErrorStream(true)
@@ -257,10 +263,14 @@ public final class AppCdsTraining {
             RequestOp get = TxnParts.get(RangeRequest.newBuilder().setKey(key));
             switch (sent++ % 4) {
                 case 0 -> send(EtcdMethod.RANGE, get.getRequestRange());
-                case 1 -> {
-                    TxnRequest.Builder txn = TxnRequest.newBuilder().addCompare(TxnParts.modifiedAt(key, 0));
-                    send(EtcdMethod.TXN, txn.addSuccess(put).addFailure(get).build());
-                }
+                case 1 ->
+                    send(
+                            EtcdMethod.TXN,
+                            TxnRequest.newBuilder()
+                                    .addCompare(TxnParts.modifiedAt(key, 0))
+                                    .addSuccess(put)
+                                    .addFailure(get)
+                                    .build());
                 default -> send(EtcdMethod.PUT, put.getRequestPut());
             }
         }
@@ -317,10 +327,13 @@ public final class AppCdsTraining {
     private static void encrypt(TlsSettings.Files files, int port) throws Exception {
         TlsCredentials credentials = TlsCredentials.of(
                 "training", new TlsSettings(files, TlsSettings.Verification.OF_SERVERS, TlsSettings.Protocols.DEFAULT));
-        ConnectOptions server = new ConnectOptions().setHost("127.0.0.1").setPort(port);
         Vertx.vertx()
                 .createNetClient(new NetClientOptions().setSslEngineOptions(new FullHandshakes()))
-                .connect(server.setSsl(true).setSslOptions(credentials.clientOptions()))
+                .connect(new ConnectOptions()
+                        .setHost("127.0.0.1")
+                        .setPort(port)
+                        .setSsl(true)
+                        .setSslOptions(credentials.clientOptions()))
                 .await(READY_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
     }
 

@@ -79,7 +79,6 @@ final class Discovery {
     private static final int RUNTIME_CHECKS = 8;
 
     private final boolean protection;
-    private final long maxWaiting;
     private final DnsServer dns;
     /** Configured addresses that this host has had at any time. */
     private final Set<String> ownAddresses = ConcurrentHashMap.newKeySet();
@@ -158,7 +157,7 @@ final class Discovery {
         this.operations = new RemoteOperations(vertx, config, role, registry, history, stores, self, gate, metrics);
         pool.add(Part.TABLE, () -> table.heapBytes() + table.sites().heapBytes() + operations.importedBytes());
         // Blocking queries and event streams leave an eighth of the connections to other requests.
-        this.maxWaiting = maxConnections - maxConnections / 8;
+        long maxWaiting = maxConnections - maxConnections / 8;
         BlockingQueries blockingQueries = new BlockingQueries((int) Math.min(BlockingQueries.MAX, maxWaiting));
         NodeChecks checks = new NodeChecks(operations.nodes(), self, registry.services());
         long valueBytes = HeapShares.ofThisProcess().consulValueBytes();
@@ -168,13 +167,18 @@ final class Discovery {
         var zone = settings.dns();
         AgentInfo info = new AgentInfo(
                 agentId, host, table::directory, role::holdsStore, self, members::get, zone.listen(), zone.domain());
-        this.routes = routes(config, role, info, blockingQueries, new LimitMetrics(metrics));
+        this.routes = routes(config, role, info, blockingQueries, maxWaiting, new LimitMetrics(metrics));
         xdsMetrics(metrics);
     }
 
     /** Creates the HTTP adapters, and the metrics of all limits. */
     private List<Consumer<Router>> routes(
-            AgentConfig config, AgentRole role, AgentInfo info, BlockingQueries blockingQueries, LimitMetrics limits) {
+            AgentConfig config,
+            AgentRole role,
+            AgentInfo info,
+            BlockingQueries blockingQueries,
+            long maxWaiting,
+            LimitMetrics limits) {
         EndpointTable table = registry.table();
         Registrar registrar = operations.registrar();
         NodeList nodes = operations.nodes();
@@ -383,10 +387,12 @@ final class Discovery {
         for (ServiceDefinition service : configured.services()) {
             String serviceAddress = service.address();
             if (serviceAddress != null && HostAddress.isLoopback(serviceAddress)) {
-                String text =
+                log.warn(
                         "service {} is registered at {}, which other hosts cannot reach; this host's address is {}:"
-                                + " change or remove --service-address";
-                log.warn(text, service.name(), serviceAddress, address);
+                                + " change or remove --service-address",
+                        service.name(),
+                        serviceAddress,
+                        address);
             }
         }
     }

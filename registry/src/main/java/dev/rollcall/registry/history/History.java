@@ -46,7 +46,7 @@ public final class History {
     private static final Delay CLIENT_DELAY = new Delay(1_000, 3_500);
 
     private final EventLoopExecutor loop;
-    private final LongSupplier emptyAt;
+    private final LongSupplier emptyRevision;
     private final Recorder recorder;
     private final RecorderElection election;
     private final HistoryReader reader;
@@ -85,10 +85,16 @@ public final class History {
         return table.knowsInstances() ? 0 : UNKNOWN;
     }
 
-    /** @param emptyAt returns a store revision without instances; 0 if there are instances; or {@link #UNKNOWN} */
-    History(EventLoopExecutor loop, KeyValue store, String agent, Delay delay, Limits limits, LongSupplier emptyAt) {
+    /** @param emptyRevision returns a store revision without instances; 0 if there are instances; or {@link #UNKNOWN} */
+    History(
+            EventLoopExecutor loop,
+            KeyValue store,
+            String agent,
+            Delay delay,
+            Limits limits,
+            LongSupplier emptyRevision) {
         this.loop = loop;
-        this.emptyAt = emptyAt;
+        this.emptyRevision = emptyRevision;
         this.reader = new HistoryReader(loop, store);
         this.recorder = new Recorder(new TimedStore(loop, store), limits, new Backoff(50, 5_000, loop.random()));
         this.election = new RecorderElection(loop, store, RECORDER_KEY, agent, delay);
@@ -117,7 +123,7 @@ public final class History {
         if (closed) {
             return;
         }
-        long revision = emptyAt.getAsLong();
+        long revision = emptyRevision.getAsLong();
         if (revision == 0 || hasOtherWork()) {
             election.start();
             firstInstance.tryComplete();

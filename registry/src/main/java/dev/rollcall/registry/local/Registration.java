@@ -123,10 +123,22 @@ final class Registration {
             AgentUser user,
             SiteGuard site,
             Owner owner) {
-        Shared external(AgentIdentity node, HostAddresses hosts, Supplier<List<Compare>> fence, Owner checker) {
-            InstanceOrigin kind = InstanceOrigin.EXTERNAL;
+        Shared external(AgentIdentity node, HostAddresses ofNode, Supplier<List<Compare>> fence, Owner checker) {
+            InstanceOrigin external = InstanceOrigin.EXTERNAL;
             return new Shared(
-                    loop, store, kind, leases, fence, watchStarts, retries, probes, node, hosts, user, site, checker);
+                    loop,
+                    store,
+                    external,
+                    leases,
+                    fence,
+                    watchStarts,
+                    retries,
+                    probes,
+                    node,
+                    ofNode,
+                    user,
+                    site,
+                    checker);
         }
 
         /** See {@link SiteGuard#refusal}. External services belong to the cluster, whichever agent checks them. */

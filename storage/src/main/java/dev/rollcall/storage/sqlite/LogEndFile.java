@@ -120,8 +120,12 @@ final class LogEndFile implements AutoCloseable {
 
     private void write(long last, long term, long vote) throws IOException {
         index = last;
-        buffer.clear().putLong(last).putLong(term).putLong(vote);
-        buffer.putLong(Checksum.of(last, term, vote)).flip();
+        buffer.clear()
+                .putLong(last)
+                .putLong(term)
+                .putLong(vote)
+                .putLong(Checksum.of(last, term, vote))
+                .flip();
         while (buffer.hasRemaining()) {
             channel.write(buffer, buffer.position());
         }

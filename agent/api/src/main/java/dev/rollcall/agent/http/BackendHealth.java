@@ -172,8 +172,12 @@ public record BackendHealth(
     }
 
     private static byte[] request(boolean serializable) {
-        RangeRequest.Builder request = RangeRequest.newBuilder().setKey(ByteString.copyFrom(new byte[] {0}));
-        request.setKeysOnly(true).setLimit(1).setSerializable(serializable);
-        return request.build().toByteArray();
+        RangeRequest request = RangeRequest.newBuilder()
+                .setKey(ByteString.copyFrom(new byte[] {0}))
+                .setKeysOnly(true)
+                .setLimit(1)
+                .setSerializable(serializable)
+                .build();
+        return request.toByteArray();
     }
 }

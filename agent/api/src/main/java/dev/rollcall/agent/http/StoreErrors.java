@@ -43,8 +43,10 @@ public final class StoreErrors {
         return switch (code) {
             case GrpcStatus.UNAUTHENTICATED -> 401;
             case GrpcStatus.PERMISSION_DENIED -> 403;
-            case GrpcStatus.CANCELLED, GrpcStatus.DEADLINE_EXCEEDED -> 503;
-            case GrpcStatus.RESOURCE_EXHAUSTED, GrpcStatus.UNAVAILABLE -> 503;
+            case GrpcStatus.CANCELLED,
+                    GrpcStatus.DEADLINE_EXCEEDED,
+                    GrpcStatus.RESOURCE_EXHAUSTED,
+                    GrpcStatus.UNAVAILABLE -> 503;
             default -> 500;
         };
     }

@@ -58,8 +58,9 @@ final class AgentHttp implements AgentApi {
     @Override
     public HttpResult get(Endpoint endpoint, String path) throws IOException {
         try {
-            HttpCall call = new HttpCall(client, endpoint, path, READ_TIMEOUT);
-            return call.connectWithin(PROBE_TIMEOUT).read(MAX_BODY_BYTES);
+            return new HttpCall(client, endpoint, path, READ_TIMEOUT)
+                    .connectWithin(PROBE_TIMEOUT)
+                    .read(MAX_BODY_BYTES);
         } catch (IOException e) {
             throw new IOException(HttpCall.reason(e), e);
         }

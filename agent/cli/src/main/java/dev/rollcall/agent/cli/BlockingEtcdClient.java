@@ -120,8 +120,9 @@ final class BlockingEtcdClient implements AutoCloseable {
     /** Waits for a response. */
     static <T> T await(Future<T> response) {
         try {
-            var result = response.toCompletionStage().toCompletableFuture();
-            return result.get(TIMEOUT_MS + CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+            return response.toCompletionStage()
+                    .toCompletableFuture()
+                    .get(TIMEOUT_MS + CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             throw new CommandException(String.valueOf(response.cause().getMessage()));
         } catch (TimeoutException e) {
@@ -220,8 +221,11 @@ final class BlockingEtcdClient implements AutoCloseable {
 
     @Override
     public void close() {
-        var closed = vertx.close().toCompletionStage().toCompletableFuture();
-        closed.completeOnTimeout(null, CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS).join();
+        vertx.close()
+                .toCompletionStage()
+                .toCompletableFuture()
+                .completeOnTimeout(null, CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .join();
     }
 
     private <T extends Message> Future<T> start(Backend backend, EtcdMethod method, Message request, Parser<T> parser) {

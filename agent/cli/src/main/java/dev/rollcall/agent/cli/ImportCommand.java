@@ -168,8 +168,9 @@ final class ImportCommand {
         private ConsulApi consul() {
             Matcher parts =
                     ADDRESS.matcher(Objects.requireNonNullElse(given(from, "CONSUL_HTTP_ADDR"), "127.0.0.1:8500"));
-            boolean valid = parts.matches();
-            refuseIf(!valid, "--from or CONSUL_HTTP_ADDR must be HOST:PORT or an http or https URL, without a user");
+            if (!parts.matches()) {
+                throw usage("--from or CONSUL_HTTP_ADDR must be HOST:PORT or an http or https URL, without a user");
+            }
             String scheme = parts.group(1);
             // Unlike these options, their variables are often set for a port without TLS.
             boolean tlsOptions = ca != null || certificate != null || key != null || serverName != null;

@@ -84,9 +84,11 @@ final class KvCommand {
             if (json()) {
                 JsonArray pairs = new JsonArray();
                 response.getKvsList().forEach(pair -> pairs.add(KvCommand.json(pair)));
-                JsonObject result = revisionJson(response.getHeader()).put("count", response.getCount());
-                result.put("more", response.getMore()).put("kvs", pairs);
-                out().println(result.encode());
+                out().println(revisionJson(response.getHeader())
+                        .put("count", response.getCount())
+                        .put("more", response.getMore())
+                        .put("kvs", pairs)
+                        .encode());
             } else {
                 for (KeyValue pair : response.getKvsList()) {
                     println(pair.getKey());
@@ -181,8 +183,11 @@ final class KvCommand {
         public Integer call() throws IOException, InterruptedException {
             refuseIf(revision < 0, "--rev must not be negative");
             refuseIf(count < 0, "--count must not be negative");
-            var create = WatchCreateRequest.newBuilder().setKey(keys().start()).setRangeEnd(keys().end());
-            var request = WatchRequest.newBuilder().setCreateRequest(create.setStartRevision(revision));
+            var create = WatchCreateRequest.newBuilder()
+                    .setKey(keys().start())
+                    .setRangeEnd(keys().end())
+                    .setStartRevision(revision);
+            var request = WatchRequest.newBuilder().setCreateRequest(create);
             try (BlockingEtcdClient calls = etcdClient()) {
                 calls.stream(EtcdMethod.WATCH, request.build(), WatchResponse.parser(), this::showAll);
             }

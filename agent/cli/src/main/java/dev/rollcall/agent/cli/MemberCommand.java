@@ -221,9 +221,11 @@ final class MemberCommand {
                         || Long.toHexString(row.getID()).equalsIgnoreCase(member))
                 .toList();
         if (found.size() != 1) {
-            String several =
-                    found.size() + " members have the name '" + member + "': use an ID of 'rollcall member list'";
-            throw new CommandException(found.isEmpty() ? "the cluster has no member '" + member + "'" : several);
+            throw new CommandException(
+                    found.isEmpty()
+                            ? "the cluster has no member '" + member + "'"
+                            : found.size() + " members have the name '" + member
+                                    + "': use an ID of 'rollcall member list'");
         }
         return found.get(0).getID();
     }

@@ -37,8 +37,9 @@ final class SiteCommand {
         try {
             return http.get("/v1/sites", "links");
         } catch (CommandException e) {
-            String tooOld = "the agent is older than 0.3.0 and has no sites: upgrade it";
-            throw e.httpStatus() == 404 ? new CommandException(tooOld) : e;
+            throw e.httpStatus() == 404
+                    ? new CommandException("the agent is older than 0.3.0 and has no sites: upgrade it")
+                    : e;
         }
     }
 

@@ -92,10 +92,11 @@ public record KeyOperations(EtcdClient client, BooleanSupplier authentication) {
 
     /** The marker is deleted only with a lock. Without one, it stands for a lock-delay that is running. */
     private static TxnRequest.Builder deletion(ByteString key) {
-        TxnRequest.Builder txn = TxnRequest.newBuilder();
-        TxnRequest.Builder ofLock = txn.addSuccessBuilder().getRequestTxnBuilder();
-        ofLock.addCompare(KeyWrite.unchanged(StoreKeys.lock(key), null));
-        ofLock.addFailure(TxnParts.delete(StoreKeys.lockDelay(key)));
+        TxnRequest.Builder txn = TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder()
+                        .setRequestTxn(TxnRequest.newBuilder()
+                                .addCompare(KeyWrite.unchanged(StoreKeys.lock(key), null))
+                                .addFailure(TxnParts.delete(StoreKeys.lockDelay(key)))));
         PARTS.forEach(prefix -> txn.addSuccess(TxnParts.delete(prefix.concat(key))));
         return txn;
     }

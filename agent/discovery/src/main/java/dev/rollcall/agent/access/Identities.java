@@ -210,8 +210,10 @@ final class Identities {
     void review(long idleNanos) {
         long now = System.nanoTime();
         List<Caller> idle = known.entrySet().stream()
-                .filter(entry -> entry.getKey() instanceof Caller && now - entry.getValue().askedNanos >= idleNanos)
-                .map(entry -> (Caller) entry.getKey())
+                .filter(entry -> now - entry.getValue().askedNanos() >= idleNanos)
+                .map(Map.Entry::getKey)
+                .filter(Caller.class::isInstance)
+                .map(Caller.class::cast)
                 .toList();
         if (idle.isEmpty()) {
             return;

@@ -142,9 +142,11 @@ final class NodeSearch implements DnsCatalog {
     }
 
     private static List<Instance> instance(String address, Map<String, String> meta) {
-        Instance.Builder node = Instance.builder("node", "node", new AgentIdentity("node", 0));
         return address.isEmpty()
                 ? List.of()
-                : List.of(node.address(address, 0).meta(meta).build());
+                : List.of(Instance.builder("node", "node", new AgentIdentity("node", 0))
+                        .address(address, 0)
+                        .meta(meta)
+                        .build());
     }
 }

@@ -152,10 +152,17 @@ public final class MemberBackend implements Backend, AutoCloseable {
     /** Checks calls that require a role or a login, and no permission for keys. Source: etcd, {@code v3rpc/maintenance.go}. */
     private void checkAccess(EtcdMethod method, CallContext context) {
         switch (method) {
-            case MEMBER_ADD, MEMBER_REMOVE, MEMBER_UPDATE, MEMBER_PROMOTE, MOVE_LEADER ->
-                shared.access().requireRoot(context);
-            case COMPACT, DEFRAGMENT, HASH, HASH_KV, DOWNGRADE, SNAPSHOT ->
-                shared.access().requireRoot(context);
+            case COMPACT,
+                    MEMBER_ADD,
+                    MEMBER_REMOVE,
+                    MEMBER_UPDATE,
+                    MEMBER_PROMOTE,
+                    MOVE_LEADER,
+                    DEFRAGMENT,
+                    HASH,
+                    HASH_KV,
+                    DOWNGRADE,
+                    SNAPSHOT -> shared.access().requireRoot(context);
             case STATUS, MEMBER_LIST -> shared.access().requireUser(context);
             default -> {
                 // The services check calls that depend on keys.

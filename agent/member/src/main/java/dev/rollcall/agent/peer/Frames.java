@@ -50,9 +50,11 @@ final class Frames implements Handler<Buffer> {
         if (payload.length > MAX_PAYLOAD_BYTES) {
             throw new IllegalArgumentException("payload of " + payload.length + " bytes is above " + MAX_PAYLOAD_BYTES);
         }
-        Buffer frame = Buffer.buffer(HEADER_BYTES + payload.length);
-        frame.appendInt(payload.length).appendByte((byte) type.code()).appendInt(crc(type.code(), payload));
-        return frame.appendBytes(payload);
+        return Buffer.buffer(HEADER_BYTES + payload.length)
+                .appendInt(payload.length)
+                .appendByte((byte) type.code())
+                .appendInt(crc(type.code(), payload))
+                .appendBytes(payload);
     }
 
     /** Encodes a payload as one frame or, above the limit, as several pieces. */

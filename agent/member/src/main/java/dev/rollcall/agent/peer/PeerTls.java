@@ -62,8 +62,12 @@ public record PeerTls(
         if (credentials == null) {
             return Future.failedFuture(url + MISSING);
         }
-        ConnectOptions target = new ConnectOptions().setHost(url.host()).setPort(url.port());
-        return client.connect(target.setRemoteAddress(address).setSsl(true).setSslOptions(credentials.clientOptions()));
+        return client.connect(new ConnectOptions()
+                .setHost(url.host())
+                .setPort(url.port())
+                .setRemoteAddress(address)
+                .setSsl(true)
+                .setSslOptions(credentials.clientOptions()));
     }
 
     /** Starts TLS on a connected blocking socket. */

@@ -107,8 +107,11 @@ public final class Backups {
             long retryMs =
                     Math.min(FIRST_RETRY_MS << doublings, config.interval().toMillis());
             if (!stopped) {
-                String text = "backup: cannot save to {}: {}; earlier backups stay, next attempt in {} s";
-                log.warn(text, config.directory(), reason(e), retryMs / 1_000);
+                log.warn(
+                        "backup: cannot save to {}: {}; earlier backups stay, next attempt in {} s",
+                        config.directory(),
+                        reason(e),
+                        retryMs / 1_000);
             }
             return retryMs;
         }

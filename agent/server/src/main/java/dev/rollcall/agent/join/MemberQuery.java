@@ -24,8 +24,11 @@ public final class MemberQuery {
 
     /** Also asks for {@link PrivateField#AGENTS}. */
     static Future<MemberListResponse> withLoad(Backend backend) {
-        var request = MemberListRequest.newBuilder().setUnknownFields(PrivateField.AGENTS.with(1));
-        return backend.unary(EtcdMethod.MEMBER_LIST, request.build().toByteArray(), CONTEXT)
+        byte[] request = MemberListRequest.newBuilder()
+                .setUnknownFields(PrivateField.AGENTS.with(1))
+                .build()
+                .toByteArray();
+        return backend.unary(EtcdMethod.MEMBER_LIST, request, CONTEXT)
                 .compose(bytes -> Requests.parseResponse(MemberListResponse.parser(), bytes));
     }
 }

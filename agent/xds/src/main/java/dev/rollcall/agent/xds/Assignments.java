@@ -114,8 +114,10 @@ final class Assignments {
             int priority = priority(shares[i]);
             double scale = Math.min(1, (double) MAX_TOTAL / totals[priority]);
             int weight = (int) Math.max(1, Math.round((double) weights[i] * scale));
-            Locality.Builder builder = Locality.newBuilder().setZone(endpoint.zone());
-            Locality locality = builder.setSubZone(endpoint.group()).build();
+            Locality locality = Locality.newBuilder()
+                    .setZone(endpoint.zone())
+                    .setSubZone(endpoint.group())
+                    .build();
             LocalityEndpoints.Builder group = localities.computeIfAbsent(
                     locality,
                     key -> assignment.addEndpointsBuilder().setLocality(key).setPriority(priority));
@@ -130,10 +132,16 @@ final class Assignments {
     }
 
     private static LbEndpoint encode(Endpoint endpoint, int weight) {
-        LbEndpoint.Builder encoded = LbEndpoint.newBuilder().setHealthStatus(HEALTHY);
-        var socket = encoded.getEndpointBuilder().getAddressBuilder().getSocketAddressBuilder();
-        socket.setAddress(endpoint.address()).setPortValue(endpoint.port());
-        return encoded.setLoadBalancingWeight(weight(weight)).build();
+        LbEndpoint.SocketAddress socket = LbEndpoint.SocketAddress.newBuilder()
+                .setAddress(endpoint.address())
+                .setPortValue(endpoint.port())
+                .build();
+        return LbEndpoint.newBuilder()
+                .setEndpoint(LbEndpoint.Endpoint.newBuilder()
+                        .setAddress(LbEndpoint.Address.newBuilder().setSocketAddress(socket)))
+                .setHealthStatus(HEALTHY)
+                .setLoadBalancingWeight(weight(weight))
+                .build();
     }
 
     private static Weight weight(int value) {

@@ -38,9 +38,11 @@ final class Resources {
         Any router = extension("extensions.filters.http.router.v3.Router", ByteString.EMPTY);
         manager.addHttpFiltersBuilder().setName("router").setTypedConfig(router);
         Any api = extension(MANAGER, manager.build().toByteString());
-        Listener.Builder listener = Listener.newBuilder().setName(name);
-        listener.setApiListener(Listener.ApiListener.newBuilder().setApiListener(api));
-        return ResourceType.LISTENER.pack(listener.build().toByteString());
+        return ResourceType.LISTENER.pack(Listener.newBuilder()
+                .setName(name)
+                .setApiListener(Listener.ApiListener.newBuilder().setApiListener(api))
+                .build()
+                .toByteString());
     }
 
     static Any cluster(String name, Protocol protocol) {

@@ -142,17 +142,21 @@ final class XdsStream implements CallListener {
         ResourceType type =
                 request.getTypeUrl().isEmpty() ? ResourceType.ASSIGNMENT : ResourceType.of(request.getTypeUrl());
         if (LOG.isDebugEnabled()) {
-            String kind = request.hasErrorDetail() ? "NACK" : "request";
-            String what = kind + " for " + (type == null ? text(request.getTypeUrl()) : type);
-            int names = request.getResourceNamesCount();
-            String nonce = text(request.getResponseNonce());
             LOG.debug(
-                    "xds: stream {} of client {}: {} with {} names, nonce '{}'", streamId, client, what, names, nonce);
+                    "xds: stream {} of client {}: {} for {} with {} names, nonce '{}'",
+                    streamId,
+                    client,
+                    request.hasErrorDetail() ? "NACK" : "request",
+                    type == null ? text(request.getTypeUrl()) : type,
+                    request.getResourceNamesCount(),
+                    text(request.getResponseNonce()));
         }
         if (type == null) {
             if (unservedRequests++ == 0) {
-                String reason = "only Listener, Cluster and ClusterLoadAssignment of v3 are served";
-                LOG.warn("xds: client {} gets no {}: {}", client, text(request.getTypeUrl()), reason);
+                LOG.warn(
+                        "xds: client {} gets no {}: only Listener, Cluster and ClusterLoadAssignment of v3 are served",
+                        client,
+                        text(request.getTypeUrl()));
             }
             return;
         }
@@ -245,12 +249,13 @@ final class XdsStream implements CallListener {
     }
 
     private void directoryChanged() {
-        if (state != State.CLOSED) {
-            orRefuse(() -> {
-                reserve();
-                checkPermissions();
-            });
+        if (state == State.CLOSED) {
+            return;
         }
+        orRefuse(() -> {
+            reserve();
+            checkPermissions();
+        });
     }
 
     private void orRefuse(Runnable task) {
@@ -465,9 +470,13 @@ final class XdsStream implements CallListener {
         xds.responded();
         int count = resources.size();
         LOG.debug("xds: stream {}: response for {} with {} resources, nonce '{}'", streamId, type, count, number);
-        DiscoveryResponse.Builder response = DiscoveryResponse.newBuilder().setTypeUrl(type.url());
-        response.setVersionInfo(number).setNonce(number).addAllResources(resources);
-        call.send(response.build().toByteArray());
+        call.send(DiscoveryResponse.newBuilder()
+                .setVersionInfo(number)
+                .setNonce(number)
+                .setTypeUrl(type.url())
+                .addAllResources(resources)
+                .build()
+                .toByteArray());
     }
 
     /** The client still gets changes, so that a tool can send one request and read. */

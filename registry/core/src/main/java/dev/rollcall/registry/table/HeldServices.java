@@ -1,6 +1,5 @@
 package dev.rollcall.registry.table;
 
-import java.util.function.Predicate;
 import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.net.store.RetryQueue;
 import dev.rollcall.registry.loop.EventLoopExecutor;
@@ -17,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -232,8 +232,9 @@ final class HeldServices implements Currency {
         while (services.size() > MAX_SERVICES + 1
                 || model.isNearLimit(model.usage().bytes() + (long) services.size() * FEED_BYTES)) {
             List<Held> unused = services.values().stream()
-                    .filter(held -> held != except && held.isDroppable())
-                    .filter(held -> held.loaded.future().succeeded())
+                    .filter(held -> held != except
+                            && held.isDroppable()
+                            && held.loaded.future().succeeded())
                     .toList();
             long bytes = unused.stream()
                     .mapToLong(held -> FEED_BYTES + model.bytesOf(held.name))

@@ -146,8 +146,14 @@ public record ServiceDefinition(
 
     /** Returns a builder with the values of this definition. */
     public Builder toBuilder() {
-        Builder copy = named(name).id(id).address(address).port(port);
-        copy.zone(zone).weight(weight).checks(checks).portCheck(portCheck);
+        Builder copy = named(name)
+                .id(id)
+                .address(address)
+                .port(port)
+                .zone(zone)
+                .weight(weight)
+                .checks(checks)
+                .portCheck(portCheck);
         copy.tags.addAll(tags);
         copy.meta.putAll(meta);
         copy.ttlSeconds = ttlSeconds;

@@ -99,10 +99,11 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
      * connect timeout is 2 s.
      */
     public HttpClientBuilder httpClientBuilder() {
-        PoolOptions pool = new PoolOptions().setHttp1MaxSize(POOL_SIZE_PER_SERVER);
         return vertx.httpClientBuilder()
                 .with(new HttpClientOptions().setConnectTimeout(CONNECT_TIMEOUT_MS))
-                .with(pool.setMaxWaitQueueSize(WAIT_QUEUE_PER_SERVER))
+                .with(new PoolOptions()
+                        .setHttp1MaxSize(POOL_SIZE_PER_SERVER)
+                        .setMaxWaitQueueSize(WAIT_QUEUE_PER_SERVER))
                 .withAddressResolver(this)
                 .withLoadBalancer(balancer);
     }

@@ -85,8 +85,13 @@ public final class VoterClient {
             return Future.failedFuture(new RejectedException(503, "no voter answers queries"));
         }
         Endpoint endpoint = Endpoint.parse(current);
-        RequestOptions options = new RequestOptions().setHost(endpoint.host()).setPort(endpoint.port());
-        options.setMethod(method).setURI(uri).setHeaders(headers).setIdleTimeout(timeoutMs);
+        RequestOptions options = new RequestOptions()
+                .setMethod(method)
+                .setHost(endpoint.host())
+                .setPort(endpoint.port())
+                .setURI(uri)
+                .setHeaders(headers)
+                .setIdleTimeout(timeoutMs);
         String own = token.get();
         if (own != null) {
             options.putHeader(HttpHeaders.AUTHORIZATION, "Bearer " + own);
@@ -124,8 +129,10 @@ public final class VoterClient {
 
     private synchronized HttpClientAgent client(boolean encrypted) {
         return clients.computeIfAbsent(encrypted, ssl -> {
-            HttpClientOptions http = new HttpClientOptions().setSsl(ssl);
-            http.setConnectTimeout(CONNECT_TIMEOUT_MS).setKeepAliveTimeout(IDLE_SECONDS);
+            HttpClientOptions http = new HttpClientOptions()
+                    .setConnectTimeout(CONNECT_TIMEOUT_MS)
+                    .setKeepAliveTimeout(IDLE_SECONDS)
+                    .setSsl(ssl);
             if (ssl && tls != null) {
                 tls.applyTo(http);
             }

@@ -80,8 +80,9 @@ final class ServerProcess implements AutoCloseable {
     /** Runs a short command and returns its output. {@code expected} names the program in the error. */
     static String outputOf(String expected, String... command) throws InterruptedException {
         try {
-            ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD);
-            Process process = builder.start();
+            Process process = new ProcessBuilder(command)
+                    .redirectError(ProcessBuilder.Redirect.DISCARD)
+                    .start();
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             if (process.waitFor(EXIT_TIMEOUT_S, TimeUnit.SECONDS) && process.exitValue() == 0) {
                 return output.strip();

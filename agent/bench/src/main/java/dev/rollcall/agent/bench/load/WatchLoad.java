@@ -79,8 +79,11 @@ public final class WatchLoad implements Load {
 
         StampedPuts(byte[] key, int valueSizeBytes) {
             byte[] value = new byte[Math.max(Long.BYTES, valueSizeBytes)];
-            PutRequest.Builder put = PutRequest.newBuilder().setKey(ByteString.copyFrom(key));
-            message = put.setValue(ByteString.copyFrom(value)).build().toByteArray();
+            message = PutRequest.newBuilder()
+                    .setKey(ByteString.copyFrom(key))
+                    .setValue(ByteString.copyFrom(value))
+                    .build()
+                    .toByteArray();
             valueOffset = message.length - value.length;
         }
 

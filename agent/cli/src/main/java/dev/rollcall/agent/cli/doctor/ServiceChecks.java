@@ -108,8 +108,9 @@ final class ServiceChecks {
         if (instances == 0) {
             return "";
         }
-        String count = instances == 1 ? "; 1 instance fails" : "; " + instances + " instances fail";
-        return count + example(services.get(0), instances == 1 ? ": " : ", such as ");
+        return instances == 1
+                ? "; 1 instance fails" + example(services.get(0), ": ")
+                : "; " + instances + " instances fail" + example(services.get(0), ", such as ");
     }
 
     /** Names an unhealthy instance of a service and its reason, after a separator; empty if none is known. */

@@ -48,8 +48,10 @@ public final class CompletionCommand implements Runnable {
             for (OptionSpec option : CommandTree.options(command)) {
                 if (CommandTree.isPath(option)) {
                     command.remove(option);
-                    var copy = OptionSpec.builder(option.names()).paramLabel(option.paramLabel());
-                    command.addOption(copy.type(File.class).build());
+                    command.addOption(OptionSpec.builder(option.names())
+                            .paramLabel(option.paramLabel())
+                            .type(File.class)
+                            .build());
                 }
             }
         }

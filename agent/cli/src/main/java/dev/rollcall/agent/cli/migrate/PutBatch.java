@@ -32,8 +32,11 @@ final class PutBatch {
         if (puts.size() == OPERATIONS_MAX || bytes + key.getSerializedSize() > BYTES_MAX) {
             send();
         }
-        var put = PutRequest.newBuilder().setKey(key.getKey()).setValue(key.getValue());
-        puts.add(put.setLease(key.getLease()).build());
+        puts.add(PutRequest.newBuilder()
+                .setKey(key.getKey())
+                .setValue(key.getValue())
+                .setLease(key.getLease())
+                .build());
         bytes += key.getSerializedSize();
     }
 

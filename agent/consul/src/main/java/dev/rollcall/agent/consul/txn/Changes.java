@@ -33,8 +33,11 @@ final class Changes {
     void apply(RequestOp op) {
         if (op.hasRequestPut()) {
             PutRequest put = op.getRequestPut();
-            KeyValue.Builder pair = KeyValue.newBuilder().setKey(put.getKey()).setValue(put.getValue());
-            pair.setLease(put.getLease()).setModRevision(PENDING);
+            KeyValue.Builder pair = KeyValue.newBuilder()
+                    .setKey(put.getKey())
+                    .setValue(put.getValue())
+                    .setLease(put.getLease())
+                    .setModRevision(PENDING);
             puts.put(put.getKey(), pair.build());
         } else {
             DeleteRangeRequest deletion = op.getRequestDeleteRange();

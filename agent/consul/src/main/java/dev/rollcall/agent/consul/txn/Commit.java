@@ -92,8 +92,10 @@ final class Commit {
         if (!reads.isEmpty()) {
             return build(List.of(), writes);
         }
-        TxnRequest.Builder txn = TxnRequest.newBuilder().addAllCompare(compares(STORE_OPS - present.size()));
-        return txn.addAllSuccess(writes).build();
+        return TxnRequest.newBuilder()
+                .addAllCompare(compares(STORE_OPS - present.size()))
+                .addAllSuccess(writes)
+                .build();
     }
 
     /** Joins as few neighbouring ranges as possible, because a write between them makes the transaction start again. */

@@ -91,10 +91,14 @@ public final class Results {
         if (nextKey == null) {
             changes.within(range).forEach((storeKey, put) -> written.add(StoreKeys.strip(StoreKeys.VALUES, storeKey)));
         }
-        RangeRequest.Builder request = range.request().setKey(nextKey == null ? range.start() : nextKey);
-        request.setLimit(PAGE_KEYS).setRevision(revisions.before()).setSerializable(stale);
+        RangeRequest request = range.request()
+                .setKey(nextKey == null ? range.start() : nextKey)
+                .setLimit(PAGE_KEYS)
+                .setRevision(revisions.before())
+                .setSerializable(stale)
+                .build();
         return new RangeScan(keys.client(), false)
-                .page(request.build())
+                .page(request)
                 .compose(page -> EntryList.withDetails(keys.client(), page.getKvsList(), revisions.before(), stale)
                         .map(stored -> {
                             for (int at = 0; at < stored.size(); at++) {

@@ -6,7 +6,6 @@ import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.table.EndpointTable;
-import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
@@ -21,14 +20,17 @@ record LossConfirmationHandler(EndpointTable table) {
         String service = DiscoveryRoutes.serviceOf(context);
         String key = InstanceRecord.INSTANCES + service;
         Permit permit = Permit.of(ApiRequest.of(context));
-        Future<Integer> confirmed = permit.require(List.of(service))
+        permit.require(List.of(service))
                 .compose(owner -> permit.write(backend -> table.confirmLosses(
-                        service, permit.userOrAgent(), new EtcdKeyValue(new EtcdClient(context.vertx(), backend)))));
-        confirmed.onSuccess(removed -> {
-            LOG.info("{}: the loss of instances was confirmed by a request, {} suspects removed", service, removed);
-            DiscoveryRoutes.json(context, JsonObject.of("service", service, "removed", removed));
-        });
-        confirmed.onFailure(cause -> DiscoveryRoutes.failInStore(
-                context, "the store has not recorded the confirmation in the key " + key, cause));
+                        service, permit.userOrAgent(), new EtcdKeyValue(new EtcdClient(context.vertx(), backend)))))
+                .onSuccess(removed -> {
+                    LOG.info(
+                            "{}: the loss of instances was confirmed by a request, {} suspects removed",
+                            service,
+                            removed);
+                    DiscoveryRoutes.json(context, JsonObject.of("service", service, "removed", removed));
+                })
+                .onFailure(cause -> DiscoveryRoutes.failInStore(
+                        context, "the store has not recorded the confirmation in the key " + key, cause));
     }
 }

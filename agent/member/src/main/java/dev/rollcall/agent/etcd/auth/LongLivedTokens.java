@@ -42,12 +42,15 @@ final class LongLivedTokens {
         String id = random(ID_BYTES);
         String secret = TokenFormats.longLived(id, random(SECRET_BYTES));
         long nowMs = System.currentTimeMillis();
-        AccessToken.Builder token = AccessToken.newBuilder().setId(id).setHash(SimpleTokens.hash(secret));
-        token.setUser(request.getUser()).setDescription(request.getDescription());
-        token.setCreatedMs(nowMs).setExpiresMs(ttlSeconds == 0 ? 0 : nowMs + TimeUnit.SECONDS.toMillis(ttlSeconds));
         return TokenCreateResponse.newBuilder()
                 .setSecret(secret)
-                .setToken(token)
+                .setToken(AccessToken.newBuilder()
+                        .setId(id)
+                        .setUser(request.getUser())
+                        .setHash(SimpleTokens.hash(secret))
+                        .setDescription(request.getDescription())
+                        .setCreatedMs(nowMs)
+                        .setExpiresMs(ttlSeconds == 0 ? 0 : nowMs + TimeUnit.SECONDS.toMillis(ttlSeconds)))
                 .build();
     }
 

@@ -41,9 +41,11 @@ public final class ClusterService {
      * again.
      */
     public Future<byte[]> add(MemberAddRequest request, CallContext context) {
-        Member.Builder added = Member.newBuilder().setID(newId()).setIsLearner(request.getIsLearner());
-        Member member =
-                added.addAllPeerURLs(peerUrls(request.getPeerURLsList())).build();
+        Member member = Member.newBuilder()
+                .setID(newId())
+                .addAllPeerURLs(peerUrls(request.getPeerURLsList()))
+                .setIsLearner(request.getIsLearner())
+                .build();
         return shared.writes().change(CommandKind.MEMBER_ADD, member.toByteArray(), context);
     }
 

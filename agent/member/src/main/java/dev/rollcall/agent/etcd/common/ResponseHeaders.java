@@ -14,8 +14,12 @@ public record ResponseHeaders(MemberInfo info) {
 
     /** Creates a header with this store revision. */
     public ResponseHeader at(long revision) {
-        var header = ResponseHeader.newBuilder().setClusterId(info.clusterId()).setMemberId(info.memberId());
-        return header.setRevision(revision).setRaftTerm(info.soft().term()).build();
+        return ResponseHeader.newBuilder()
+                .setClusterId(info.clusterId())
+                .setMemberId(info.memberId())
+                .setRevision(revision)
+                .setRaftTerm(info.soft().term())
+                .build();
     }
 
     /** Creates a header that also has the id of the store. */

@@ -91,8 +91,10 @@ public final class KeepAliveStream extends ServedStream {
             }
             pending.remove();
             openStreams.release(RENEWAL_BYTES);
-            var renewed = LeaseKeepAliveResponse.newBuilder().setID(renewal.leaseId);
-            LeaseKeepAliveResponse body = renewed.setTTL(ttl.result()).build();
+            LeaseKeepAliveResponse body = LeaseKeepAliveResponse.newBuilder()
+                    .setID(renewal.leaseId)
+                    .setTTL(ttl.result())
+                    .build();
             boolean identified = info.appliedIndex() >= renewal.identifiedFrom;
             sink.send(ResponseHeaders.response(
                     identified ? StoreIds.with(renewal.header, info.storeId()) : renewal.header, body));

@@ -54,9 +54,11 @@ public final class LeaseService {
     private Future<byte[]> propose(LeaseGrantRequest request, CallContext context) {
         RequestChecks.leaseGrant(request);
         // Random ids and the minimum TTL are set here, because the log must contain the final values.
-        var checked = LeaseGrantRequest.newBuilder().setID(request.getID() == 0 ? unusedId() : request.getID());
-        checked.setTTL(Math.max(request.getTTL(), TTL_MIN_SECONDS));
-        byte[] grant = checked.build().toByteArray();
+        byte[] grant = LeaseGrantRequest.newBuilder()
+                .setID(request.getID() == 0 ? unusedId() : request.getID())
+                .setTTL(Math.max(request.getTTL(), TTL_MIN_SECONDS))
+                .build()
+                .toByteArray();
         return shared.writes().write(CommandKind.LEASE_GRANT, grant, context);
     }
 

@@ -102,8 +102,12 @@ public final class SnapshotStream extends ServedStream {
     }
 
     private static byte[] piece(ByteString bytes, long remaining) {
-        var response = SnapshotResponse.newBuilder().setVersion(Version.STORAGE);
-        return response.setBlob(bytes).setRemainingBytes(remaining).build().toByteArray();
+        return SnapshotResponse.newBuilder()
+                .setBlob(bytes)
+                .setRemainingBytes(remaining)
+                .setVersion(Version.STORAGE)
+                .build()
+                .toByteArray();
     }
 
     private void close(StateSnapshots.Snapshot done) {

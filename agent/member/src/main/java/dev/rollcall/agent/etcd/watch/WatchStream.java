@@ -156,8 +156,10 @@ public final class WatchStream extends ServedStream {
     }
 
     private void reject(long revision, String reason) {
-        WatchResponse.Builder created = response(revision, NO_WATCHER).setCreated(true);
-        sendControl(created.setCanceled(true).setCancelReason(reason));
+        sendControl(response(revision, NO_WATCHER)
+                .setCreated(true)
+                .setCanceled(true)
+                .setCancelReason(reason));
     }
 
     /** The text of an error of the auth store in the reason of a cancellation, as Go prints it. */

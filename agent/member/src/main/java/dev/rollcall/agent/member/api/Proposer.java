@@ -34,8 +34,7 @@ public interface Proposer {
     /** Proposes to raise or to disarm the NOSPACE alarm of a member. */
     default Future<CommandResult> proposeNoSpace(AlarmRequest.AlarmAction action, long member) {
         AlarmRequest.Builder request =
-                AlarmRequest.newBuilder().setAction(action).setMemberID(member);
-        return propose(
-                CommandKind.ALARM, request.setAlarm(AlarmType.NOSPACE).build().toByteArray(), 0);
+                AlarmRequest.newBuilder().setAction(action).setMemberID(member).setAlarm(AlarmType.NOSPACE);
+        return propose(CommandKind.ALARM, request.build().toByteArray(), 0);
     }
 }

@@ -34,8 +34,12 @@ public record AgentOffer(String name, List<String> peerUrls, String zone, long m
 
     /** The value of the key, as JSON. */
     public String encode() {
-        JsonObject json = JsonObject.of("name", name, "peerUrls", new JsonArray(peerUrls), "zone", zone);
-        return json.put("member", Long.toHexString(member)).encode();
+        return new JsonObject()
+                .put("name", name)
+                .put("peerUrls", new JsonArray(peerUrls))
+                .put("zone", zone)
+                .put("member", Long.toHexString(member))
+                .encode();
     }
 
     /**

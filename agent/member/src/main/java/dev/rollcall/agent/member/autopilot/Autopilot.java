@@ -168,8 +168,11 @@ public final class Autopilot {
     }
 
     private List<AgentOffer> offers() {
-        RangeRequest.Builder keys = RangeRequest.newBuilder().setKey(FIRST_KEY).setRangeEnd(END_KEY);
-        RangeRequest request = keys.setLimit(MAX_OFFERS).build();
+        RangeRequest request = RangeRequest.newBuilder()
+                .setKey(FIRST_KEY)
+                .setRangeEnd(END_KEY)
+                .setLimit(MAX_OFFERS)
+                .build();
         AtomicLong size = new AtomicLong();
         RangeResult range = state.kv().range(request, bytes -> {
             if (size.addAndGet(bytes) > MAX_OFFER_BYTES) {

@@ -247,10 +247,14 @@ public final class Proposals implements Proposer, RaftComponent {
             return;
         }
         SoftState now = raft.softState();
-        var by = proposal.principal;
-        var body = UnsafeByteOperations.unsafeWrap(proposal.body);
-        Command command =
-                new Command(proposal.kind, proposal.requestId, self, by.revision(), now.term(), by.user(), body);
+        Command command = new Command(
+                proposal.kind,
+                proposal.requestId,
+                self,
+                proposal.principal.revision(),
+                now.term(),
+                proposal.principal.user(),
+                UnsafeByteOperations.unsafeWrap(proposal.body));
         if (now.role() == Role.LEADER) {
             proposeLocally(proposal, now, command);
         } else if (now.leader() != 0

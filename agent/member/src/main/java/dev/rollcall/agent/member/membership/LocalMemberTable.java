@@ -60,10 +60,13 @@ public record LocalMemberTable(MemberFiles files, MemberAddress address, Supplie
         if (files.log().initialMembers().isEmpty()) {
             return Future.failedFuture("this member does not know the initial members of the log, ask another one");
         }
-        return reads.get().await(QUORUM_WAIT_MS).map(true).otherwise(false).map(current -> {
-            long id = files.identity().clusterId();
-            var initial = files.log().initialMembers();
-            return new ClusterInfo(id, current, initial, members().rows(), files.directories());
-        });
+        return reads.get()
+                .await(QUORUM_WAIT_MS)
+                .transform((done, failure) -> Future.succeededFuture(new ClusterInfo(
+                        files.identity().clusterId(),
+                        failure == null,
+                        files.log().initialMembers(),
+                        members().rows(),
+                        files.directories())));
     }
 }

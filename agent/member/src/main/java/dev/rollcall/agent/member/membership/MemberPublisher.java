@@ -122,8 +122,11 @@ public final class MemberPublisher {
     }
 
     private Future<CommandResult> publish() {
-        Member.Builder named = Member.newBuilder().setID(address.self()).setName(name);
-        Member member = named.addAllClientURLs(toStrings(address.clientUrls())).build();
+        Member member = Member.newBuilder()
+                .setID(address.self())
+                .setName(name)
+                .addAllClientURLs(toStrings(address.clientUrls()))
+                .build();
         return proposer.propose(CommandKind.PUBLISH, member.toByteArray(), 0);
     }
 

@@ -45,9 +45,10 @@ public final class MemberRemoval {
     public void removed(String how) {
         if (stopping.compareAndSet(false, true)) {
             events.excluded();
-            Runnable leave = () -> vertx.executeBlocking(Executors.callable(log::markRemoved))
-                    .onComplete(done -> events.mustLeave(removedText(self) + " (" + how + ")"));
-            vertx.setTimer(EXIT_DELAY_MS, id -> leave.run());
+            vertx.setTimer(
+                    EXIT_DELAY_MS,
+                    id -> vertx.executeBlocking(Executors.callable(log::markRemoved))
+                            .onComplete(done -> events.mustLeave(removedText(self) + " (" + how + ")")));
         }
     }
 

@@ -48,21 +48,31 @@ public abstract class MemberEvents {
         this.leader = leader;
         wal = metrics.histogram(
                 "etcd_disk_wal_fsync_duration_seconds", "Duration of an fsync of the Raft log.", 0.001, 14);
-        String writeHelp = "Duration of a write to the Raft log, without fsync.";
-        walWrites = metrics.histogram("etcd_disk_wal_write_duration_seconds", writeHelp, 0.001, 14);
+        walWrites = metrics.histogram(
+                "etcd_disk_wal_write_duration_seconds",
+                "Duration of a write to the Raft log, without fsync.",
+                0.001,
+                14);
         state = metrics.histogram(
                 "etcd_disk_backend_commit_duration_seconds", "Duration of a commit to the state file.", 0.001, 14);
         copies = metrics.histogram(
                 "etcd_disk_backend_snapshot_duration_seconds", "Duration of a copy of the state file.", 0.01, 17);
-        String defragHelp = "Duration of a defragmentation of the state file.";
-        defragmentations = metrics.histogram("etcd_disk_backend_defrag_duration_seconds", defragHelp, 0.1, 13);
+        defragmentations = metrics.histogram(
+                "etcd_disk_backend_defrag_duration_seconds",
+                "Duration of a defragmentation of the state file.",
+                0.1,
+                13);
         commands = new AppliedCommands(metrics);
-        String pauseHelp = "Milliseconds that one step of a compaction blocked other changes.";
-        compactionPauses =
-                metrics.histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds", pauseHelp, 1, 13);
-        String totalHelp = "Milliseconds until a compaction had deleted all superseded revisions.";
-        compactions =
-                metrics.histogram("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds", totalHelp, 100, 14);
+        compactionPauses = metrics.histogram(
+                "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
+                "Milliseconds that one step of a compaction blocked other changes.",
+                1,
+                13);
+        compactions = metrics.histogram(
+                "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
+                "Milliseconds until a compaction had deleted all superseded revisions.",
+                100,
+                14);
         lastCompaction = metrics.gauge(
                 "etcd_debugging_mvcc_db_compaction_last",
                 "Time of the last completed compaction in seconds since 1970; 0 if there was none since the start.");

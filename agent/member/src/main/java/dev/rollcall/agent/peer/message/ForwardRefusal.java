@@ -30,8 +30,12 @@ public record ForwardRefusal(long requestId, long term, int code, String text) {
     }
 
     public byte[] encode() {
-        Buffer out = Buffer.buffer(20 + text.length()).appendLong(requestId).appendLong(term);
-        return out.appendInt(code).appendString(text).getBytes();
+        return Buffer.buffer(20 + text.length())
+                .appendLong(requestId)
+                .appendLong(term)
+                .appendInt(code)
+                .appendString(text)
+                .getBytes();
     }
 
     /** Reads what {@link #encode} wrote. */
