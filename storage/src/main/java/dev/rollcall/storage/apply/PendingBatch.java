@@ -24,7 +24,7 @@ final class PendingBatch implements RowChangeListener {
             Comparator.comparingLong(AlarmRow::memberId).thenComparingInt(AlarmRow::type);
 
     private long firstIndex;
-    private final List<KvRow> rows = new ArrayList<>();
+    private List<KvRow> rows = new ArrayList<>();
     private final TreeSet<Long> droppedRows = new TreeSet<>();
     private final TreeMap<Long, LeaseRow> leases = new TreeMap<>();
     private final TreeSet<Long> deletedLeases = new TreeSet<>();
@@ -97,7 +97,7 @@ final class PendingBatch implements RowChangeListener {
     /** Drops all changes. The next batch begins at this entry. */
     void restart(long nextIndex) {
         firstIndex = nextIndex;
-        rows.clear();
+        rows = new ArrayList<>(); // a cleared list would keep the capacity of the largest batch
         droppedRows.clear();
         leases.clear();
         deletedLeases.clear();

@@ -164,6 +164,7 @@ public final class Lessor {
      */
     public List<LeaseExpiry.Item> tick() {
         now++;
+        agents.tick(now);
         allowance = Math.min(EXPIRY_BURST_KEYS, allowance + EXPIRY_KEYS_PER_TICK);
         if (!leading() || !inFlight.isEmpty()) {
             return List.of();

@@ -51,10 +51,17 @@ final class ReturningAgents {
         missing -= leases.replace(leaseId, false, true) ? 1 : 0;
     }
 
+    /** Forgets the leases when the wait is over, because the term can outlast them. */
+    void tick(long now) {
+        if (missing == 0 || now - electedAt >= Math.min(MAX_TICKS, (long) leases.size() * TICKS_PER_LEASE)) {
+            leases.clear();
+            missing = 0;
+        }
+    }
+
     /** Whether a lease must not expire yet. That includes renewed ones, because the members are still slow. */
     boolean holds(long leaseId, long now) {
         return leases.size() >= MIN_LEASES
-                && now - electedAt < Math.min(MAX_TICKS, (long) leases.size() * TICKS_PER_LEASE)
                 && (missing > leases.size() / 2 || (missing > 0 && now < nextLateUntil))
                 && leases.containsKey(leaseId);
     }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Key histories in byte order of their keys: a sorted array of sorted blocks. One thread writes by replacing a block
- * with a modified copy; any thread reads. A block that was split or removed is never modified again, so a reader that
+ * with a modified copy; any thread reads. A block that was split or merged is never modified again, so a reader that
  * still holds it sees every key that existed when it took it.
  */
 final class KeyBlocks implements Iterable<KeyHistory> {
@@ -61,9 +61,15 @@ final class KeyBlocks implements Iterable<KeyHistory> {
         Block[] grown = new Block[all.length + 1];
         System.arraycopy(all, 0, grown, 0, blockIndex);
         grown[blockIndex] = new Block(all[blockIndex].low, Arrays.copyOf(items, at));
-        grown[blockIndex + 1] = new Block(items[at].key, Arrays.copyOfRange(items, at, items.length));
+        grown[blockIndex + 1] =
+                new Block(separator(items[at - 1].key, items[at].key), Arrays.copyOfRange(items, at, items.length));
         System.arraycopy(all, blockIndex + 1, grown, blockIndex + 2, all.length - blockIndex - 1);
         blocks = grown;
+    }
+
+    /** The shortest bound between two keys. A bound can outlast its key, which may be large. */
+    private static byte[] separator(byte[] lower, byte[] upper) {
+        return Arrays.copyOf(upper, Arrays.mismatch(lower, upper) + 1);
     }
 
     /** Removes a key that is present. Writer thread. */
@@ -75,17 +81,32 @@ final class KeyBlocks implements Iterable<KeyHistory> {
         if (at == items.length || items[at] != history) {
             throw new IllegalStateException("cannot remove a key that is not in the index");
         }
-        if (items.length == 1 && blockIndex > 0) {
-            Block[] shrunk = new Block[all.length - 1];
-            System.arraycopy(all, 0, shrunk, 0, blockIndex);
-            System.arraycopy(all, blockIndex + 1, shrunk, blockIndex, shrunk.length - blockIndex);
-            blocks = shrunk;
-            return;
-        }
         KeyHistory[] shrunk = new KeyHistory[items.length - 1];
         System.arraycopy(items, 0, shrunk, 0, at);
         System.arraycopy(items, at + 1, shrunk, at, shrunk.length - at);
         all[blockIndex].items = shrunk;
+        if (blockIndex > 0 && (shrunk.length == 0 || isSparse(all, blockIndex - 1))) {
+            merge(all, blockIndex - 1);
+        } else if (blockIndex + 1 < all.length && isSparse(all, blockIndex)) {
+            merge(all, blockIndex);
+        }
+    }
+
+    /** Whether a block and the next one together would leave room for many keys before the next split. */
+    private static boolean isSparse(Block[] all, int first) {
+        return all[first].items.length + all[first + 1].items.length <= BLOCK / 2;
+    }
+
+    /** Replaces a block and the next one with a single block. */
+    private void merge(Block[] all, int first) {
+        KeyHistory[] lower = all[first].items;
+        KeyHistory[] upper = all[first + 1].items;
+        KeyHistory[] items = Arrays.copyOf(lower, lower.length + upper.length);
+        System.arraycopy(upper, 0, items, lower.length, upper.length);
+        Block[] shrunk = Arrays.copyOf(all, all.length - 1);
+        shrunk[first] = new Block(all[first].low, items);
+        System.arraycopy(all, first + 2, shrunk, first + 1, all.length - first - 2);
+        blocks = shrunk;
     }
 
     @Override

@@ -7,7 +7,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hash table from keys to histories, with open addressing and at most half full. One thread writes; any thread reads.
+ * Hash table from keys to histories, with open addressing and between a sixth and half full. One thread writes; any thread reads.
  *
  * <p>A lookup probes at most {@value #PROBES} slots. A key that finds none of them free, which takes deliberately
  * colliding keys, is not stored here. While there is such a key, lookups that fail here continue in the sorted index.
@@ -70,6 +70,9 @@ final class KeyHashTable {
 
     /** Removes a key that is present. Writer thread. */
     void remove(KeyHistory history) {
+        if (slots.items.length > SLOTS_MIN && liveKeys < slots.items.length / 6) {
+            rebuild();
+        }
         liveKeys--;
         KeyHistory[] items = slots.items;
         int at = hash(history.key);

@@ -11,8 +11,11 @@ import org.jspecify.annotations.Nullable;
  * also sees the compaction that caused it.
  */
 final class KeyHistory {
-    /** Number of dropped slots from which the array is copied to free them. */
-    private static final int DROPPED_MIN = 16;
+    /**
+     * A dropped revision stays in the array, which readers may hold, until the others are copied. That happens unless this many
+     * remain for each dropped one: a short history frees each at once, and a long one is swept in linear time.
+     */
+    private static final int KEPT_PER_DROPPED = 16;
 
     /** An array and the range in use, {@code [start, end)}. Replaced when it grows or shrinks. */
     private static final class Slots {
@@ -61,7 +64,7 @@ final class KeyHistory {
             throw new IllegalStateException("revision " + revision.rowId + " is not the oldest of its key");
         }
         int next = from + 1;
-        if (next >= DROPPED_MIN && next > end / 2) {
+        if (next > (end - next) / KEPT_PER_DROPPED) {
             slots = new Slots(Arrays.copyOfRange(current.items, next, Math.max(end, next + 1)), 0, end - next);
         } else {
             current.start = next;

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Index of keys with their histories. Any thread reads without a lock; only the apply thread writes.
  *
- * <p>Sorted blocks serve ranges, and a hash table serves single keys. Together they need 15 to 25 bytes a key. A skip
+ * <p>Sorted blocks serve ranges, and a hash table serves single keys. Together they need 12 to 30 bytes a key. A skip
  * list needs 36, and a cache miss on each of its up to twenty levels.
  */
 final class KeyIndex {

@@ -17,6 +17,9 @@ public final class RevisionEvents {
 
     private static final int MAX_SMALL_EVENTS = 1_024;
 
+    /** The objects of a row and its key that the allowance in {@link #sizeBytes} does not cover. */
+    private static final int ROW_BYTES = 100;
+
     private final Revision[] rows;
     private final byte[][] values;
     private final long sizeBytes;
@@ -92,6 +95,11 @@ public final class RevisionEvents {
     /** Size of all encoded events, and an allowance for their objects. */
     public long sizeBytes() {
         return sizeBytes;
+    }
+
+    /** Most memory that this holds: with the encoded events, and with rows that a compaction has taken out of the index. */
+    long heapBytes() {
+        return (sizeBytes > MAX_ENCODED_BYTES ? sizeBytes : 2 * sizeBytes) + (long) ROW_BYTES * rows.length;
     }
 
     @Override

@@ -151,12 +151,12 @@ public final class RevisionFeed {
     /** Adds the next revision. It becomes visible when the store publishes it. Apply thread. */
     void add(RevisionEvents events) {
         long revision = events.revision();
-        long size = events.sizeBytes();
+        long size = events.heapBytes();
         boolean skipped = size > limitBytes || events.isLarge();
         long start = ringStart;
         while (start < revision && (skipped || bytes + size > limitBytes || revision - start >= RING_REVISIONS)) {
             RevisionEvents oldest = ring.getAndSet(slot(start), null);
-            bytes -= oldest == null ? 0 : oldest.sizeBytes();
+            bytes -= oldest == null ? 0 : oldest.heapBytes();
             start++;
         }
         if (skipped) {
@@ -175,7 +175,7 @@ public final class RevisionFeed {
         ringStart = revision + 1;
         for (long old = start; bytes > 0 && old < start + RING_REVISIONS; old++) {
             RevisionEvents removed = ring.getAndSet(slot(old), null);
-            bytes -= removed == null ? 0 : removed.sizeBytes();
+            bytes -= removed == null ? 0 : removed.heapBytes();
         }
     }
 

@@ -37,6 +37,14 @@ final class RevisionLog {
             count = next + 1;
         }
 
+        Chunk followedBy(Chunk next) {
+            int size = count + next.count;
+            Chunk both = new Chunk(Arrays.copyOf(items, size), Arrays.copyOf(checksums, size), size);
+            System.arraycopy(next.items, 0, both.items, count, next.count);
+            System.arraycopy(next.checksums, 0, both.checksums, count, next.count);
+            return both;
+        }
+
         Chunk trimmed() {
             return new Chunk(Arrays.copyOf(items, count), Arrays.copyOf(checksums, count), count);
         }
@@ -112,7 +120,14 @@ final class RevisionLog {
                 kept.append(revision, chunk.checksums[i]);
             }
         }
-        if (kept.count < count) {
+        // Watchers read from the compact revision on, so only older rows can move without being seen twice.
+        boolean movable = chunk != tail && firstRow(chunk.items[count - 1].main() + 1) < toRow;
+        Map.Entry<Long, Chunk> previous = chunks.lowerEntry(entry.getKey());
+        if (movable && kept.count > 0 && previous != null && previous.getValue().count + kept.count <= CHUNK) {
+            // A chunk with a few rows takes more memory than they do.
+            chunks.put(previous.getKey(), previous.getValue().followedBy(kept));
+            chunks.remove(entry.getKey());
+        } else if (kept.count < count) {
             replace(entry.getKey(), chunk, kept);
         }
         return Math.min(toRow, entry.getKey() + 1);

@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
  * evicts others. Each revision with a cached value is in exactly one queue, and is owned by the thread that polled it.
  */
 final class ValueCache {
-    /** Bytes counted for each value in addition to its length. */
-    private static final int OVERHEAD_BYTES = 128;
+    /** The objects of a value, its place in a queue, its revision and its key. */
+    private static final int OVERHEAD_BYTES = 192;
     /** Limit for values on probation, at most a sixteenth of the whole limit. */
     private static final long PROBATION_BYTES = 1L << 20;
-    /** Most revisions examined by a read or write, to bound its time. */
+    /** Most values that a read or write moves out of probation, or gives a second chance, to bound its time. */
     private static final int SCAN_MAX = 64;
 
     private final ValueLoader loader;
@@ -42,8 +42,8 @@ final class ValueCache {
     /** Adds the value of a new revision. Apply thread. */
     void added(Revision revision, byte[] value) {
         if (!revision.tombstone()) {
-            bytes.addAndGet(value.length + OVERHEAD_BYTES);
-            probationBytes.addAndGet(value.length + OVERHEAD_BYTES);
+            bytes.addAndGet(bytesOf(revision));
+            probationBytes.addAndGet(bytesOf(revision));
             probation.add(revision);
             evictProbation(SCAN_MAX);
             evict();
@@ -68,7 +68,7 @@ final class ValueCache {
         }
         byte[] loaded = load(revision);
         if (loaded != null && !revision.superseded() && revision.cacheValue(loaded)) {
-            bytes.addAndGet(loaded.length + OVERHEAD_BYTES);
+            bytes.addAndGet(bytesOf(revision));
             clock.add(revision);
             evict();
         }
@@ -112,6 +112,11 @@ final class ValueCache {
         return cached;
     }
 
+    /** Includes the revision and its key, which a queue still holds after a compaction has taken them out of the index. */
+    private static long bytesOf(Revision revision) {
+        return (long) OVERHEAD_BYTES + revision.valueBytes() + revision.owner.key.length;
+    }
+
     long sizeBytes() {
         return bytes.get();
     }
@@ -128,19 +133,27 @@ final class ValueCache {
                 return;
             }
             byte[] value = oldest.value();
-            probationBytes.addAndGet(-((value == null ? 0 : value.length) + OVERHEAD_BYTES));
+            probationBytes.addAndGet(-bytesOf(oldest));
             // The state writer calls this too, so the polled revision may not be the one that was peeked.
             evictOrKeep(oldest, value);
         }
     }
 
+    /** Evicts down to the limit, because one large value can need the space of thousands. */
     private void evict() {
-        for (int scanned = 0; scanned < SCAN_MAX && bytes.get() > limitBytes; scanned++) {
+        for (int scanned = 0; bytes.get() > limitBytes; scanned++) {
             Revision oldest = clock.poll();
             if (oldest == null) {
                 return;
             }
+            boolean lastChance = scanned >= SCAN_MAX;
+            if (lastChance) {
+                oldest.setReferenced(false);
+            }
             evictOrKeep(oldest, oldest.value());
+            if (lastChance && oldest.value() != null) {
+                return; // the queue may hold only values that cannot be evicted yet
+            }
         }
     }
 
@@ -150,7 +163,7 @@ final class ValueCache {
             oldest.setReferenced(false);
             clock.add(oldest);
         } else {
-            bytes.addAndGet(-(value.length + OVERHEAD_BYTES));
+            bytes.addAndGet(-bytesOf(oldest));
             oldest.evictValue();
         }
     }
