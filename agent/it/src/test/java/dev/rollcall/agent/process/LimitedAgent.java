@@ -36,16 +36,8 @@ public final class LimitedAgent implements AutoCloseable {
         this.limitMiB = limitMiB;
         this.log = log;
         this.flags = flags;
-        this.group = groupOrNull(limitMiB);
+        this.group = MemoryGroup.createOrReport(limitMiB);
         this.process = start();
-    }
-
-    private static @Nullable MemoryGroup groupOrNull(int limitMiB) {
-        try {
-            return MemoryGroup.create(limitMiB);
-        } catch (IOException e) {
-            return null;
-        }
     }
 
     private Process start() throws IOException {

@@ -80,11 +80,10 @@ class WithoutLauncherIT {
     }
 
     private static MemoryGroup group(int limitMiB) {
-        try {
-            return MemoryGroup.create(limitMiB);
-        } catch (IOException e) {
-            return Assumptions.abort("no cgroup can be created: run as root, with a memory controller of version 1");
-        }
+        MemoryGroup group = MemoryGroup.createOrReport(limitMiB);
+        return group != null
+                ? group
+                : Assumptions.abort("no cgroup can be created: run as root, or with a delegated memory controller");
     }
 
     @ParameterizedTest

@@ -24,7 +24,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -106,7 +105,7 @@ class MemoryLimitIT {
     }
 
     private void staysWithinLimit(InstalledCopy copy, int limitMiB, int port, String... flags) throws Exception {
-        try (MemoryGroup group = groupOrNull(limitMiB)) {
+        try (MemoryGroup group = MemoryGroup.createOrReport(limitMiB)) {
             Path log = directory.resolve("log");
             Process agent = copy.start(
                     group == null ? List.of() : group.command(),
@@ -174,14 +173,6 @@ class MemoryLimitIT {
                 .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) >> 10)
                 .findFirst()
                 .orElseThrow();
-    }
-
-    private static @Nullable MemoryGroup groupOrNull(int limitMiB) {
-        try {
-            return MemoryGroup.create(limitMiB);
-        } catch (IOException e) {
-            return null;
-        }
     }
 
     private static String text(Path log) {
