@@ -87,6 +87,8 @@ END {
         # garbage out of the old generation. A small heap has no room to spare for them.
         if (voter && heap >= 64) add("SurvivorRatio=3 TargetSurvivorRatio=90 MaxTenuringThreshold=2")
     }
+    # Each time its classes outgrow this size, the JVM runs a full collection. The first filtered query loads thousands of them.
+    if (voter) add("MetaspaceSize=128m")
     # Lists that wait for slow clients, and caches of queries, are given up only when the heap is full.
     add("SoftRefLRUPolicyMSPerMB=60000")
     # The smallest agents have no room for C2, its profiles and its code, which take 20 MiB under a varied load.

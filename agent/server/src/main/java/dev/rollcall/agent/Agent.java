@@ -43,6 +43,7 @@ import dev.rollcall.agent.runtime.ShutdownSteps.Step;
 import dev.rollcall.agent.runtime.SystemdNotifier;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.net.heap.PauseLimit;
 import dev.rollcall.net.platform.Platform;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.storage.api.EtcdError;
@@ -132,6 +133,7 @@ public final class Agent {
             log.warn("{}", warning);
         }
         this.connections = new ClientConnections(Math.min(heap.connections(), files.clientConnections()), memory);
+        PauseLimit.ofThisProcess().countConnections(connections::open);
         metrics.gauge("rollcall_build_info", () -> 1, "version", Version.ROLLCALL, "commit", Version.COMMIT)
                 .help("The version and the commit of this agent's build, in the labels.");
         LimitMetrics limits = new LimitMetrics(metrics);

@@ -23,6 +23,7 @@ import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.net.heap.HeapPool;
 import dev.rollcall.net.heap.HeapPool.Part;
 import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.net.heap.PauseLimit;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.member.MemberRow;
@@ -102,6 +103,7 @@ final class VoterRole implements AgentRole {
         HeapPool pool = HeapPool.ofThisProcess();
         pool.add(Part.INDEX, StoreViews.of(member.state())::indexBytes);
         pool.add(Part.STREAMS, open::reservedBytes);
+        PauseLimit.ofThisProcess().setElectionTimeout(config.cluster().timing().electionMs());
         metrics.gauge("rollcall_heap_pool_free_bytes", pool::freeBytes)
                 .help("Memory that the lasting data of this member may still take.");
     }
@@ -235,6 +237,7 @@ final class VoterRole implements AgentRole {
         backend.close();
         member.stop();
         HeapPool.ofThisProcess().remove(Part.INDEX);
+        PauseLimit.ofThisProcess().clearElectionTimeout();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.rollcall.image;
 
+import dev.rollcall.net.heap.PauseLimit;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.ref.Reference;
@@ -73,7 +74,7 @@ final class HeapSizer {
     private void shrink() {
         youngBytes = youngAtRest();
         apply();
-        if (liveBytes < SHRINKABLE_BYTES) {
+        if (liveBytes < SHRINKABLE_BYTES && PauseLimit.ofThisProcess().allowsCollection()) {
             System.gc();
         }
         Libc.trimHeap(0);

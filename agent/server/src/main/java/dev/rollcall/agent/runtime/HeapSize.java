@@ -2,9 +2,11 @@ package dev.rollcall.agent.runtime;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.VMOption;
+import dev.rollcall.net.heap.PauseLimit;
 import dev.rollcall.net.platform.Platform;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,9 +21,6 @@ final class HeapSize {
     private static final String FREE_MAX = "MaxHeapFreeRatio";
     /** Most free space in the old generation, unless that is less than {@link #FREE_PERCENT_MIN}. */
     static final long FREE_BYTES = 40L << 20;
-
-    /** A collection of a larger heap could take as long as an election timeout. */
-    private static final long SHRINKABLE_BYTES = 512L << 20;
 
     private static final int FREE_PERCENT_MAX = 75;
     private static final int FREE_PERCENT_MIN = 40;
@@ -71,19 +70,10 @@ final class HeapSize {
         return (int) Math.max(FREE_PERCENT_MIN, Math.min(percent, FREE_PERCENT_MAX));
     }
 
-    /**
-     * Returns free memory to the operating system, unless the heap is large. Stops all threads for about a millisecond
-     * per MiB of live data.
-     */
+    /** Returns free memory to the operating system, unless the pause would exceed the {@link PauseLimit}. */
     void shrink() {
-        long before = Runtime.getRuntime().totalMemory();
-        if (before - Runtime.getRuntime().freeMemory() > SHRINKABLE_BYTES) {
-            return;
-        }
         collect();
         leaveSpace();
-        long after = Runtime.getRuntime().totalMemory();
-        log.debug("reduced the heap from {} to {} bytes", before, after);
     }
 
     /**
@@ -96,9 +86,21 @@ final class HeapSize {
     }
 
     private void collect() {
+        PauseLimit pause = PauseLimit.ofThisProcess();
+        long before = Runtime.getRuntime().totalMemory();
+        if (!pause.allowsCollection()) {
+            log.debug("the heap keeps its {} bytes: a collection could take more than {} ms", before, pause.limitMs());
+            return;
+        }
         setFree(0, 10);
+        long startNanos = System.nanoTime();
         System.gc();
-        System.gc(); // also frees what the first one made unreachable
+        // The second one frees what the first made unreachable. Peers see both as one pause.
+        if (2 * TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) < pause.limitMs()) {
+            System.gc();
+        }
+        long after = Runtime.getRuntime().totalMemory();
+        log.debug("reduced the heap from {} to {} bytes", before, after);
     }
 
     private void setFree(int percentMin, int percentMax) {

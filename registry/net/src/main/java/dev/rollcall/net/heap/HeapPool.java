@@ -49,11 +49,15 @@ public final class HeapPool {
         if (!parts.containsKey(Part.INDEX)) {
             return Long.MAX_VALUE;
         }
-        long free = shares.poolBytes();
+        return shares.poolBytes() - usedBytes();
+    }
+
+    long usedBytes() {
+        long used = 0;
         for (LongSupplier part : parts.values()) {
-            free -= part.getAsLong();
+            used += part.getAsLong();
         }
-        return free;
+        return used;
     }
 
     /** Whether any other client may write. */

@@ -22,7 +22,7 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
     private static final long BASE_BYTES = 15 * MIB;
 
     /** An idle member, measured. */
-    private static final long IDLE_BYTES = 10 * MIB;
+    static final long IDLE_BYTES = 10 * MIB;
 
     private static final long SMALL_HEAP_BYTES = 128 * MIB;
     private static final long MAX_COUNT = 100_000;

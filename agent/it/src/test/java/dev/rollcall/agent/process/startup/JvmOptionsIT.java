@@ -44,6 +44,7 @@ class JvmOptionsIT {
         String small = voter("ROLLCALL_JAVA_OPTS", "-Xmx32m");
         assertFlag("MaxHeapSize", 32L << 20, small);
         assertFlag("InitialHeapSize", 16L << 20, small);
+        assertFlag("MetaspaceSize", 128L << 20, small); // else new classes cause full collections
         assertFlag(
                 "MinHeapSize", 16L << 20, small); // else the heap shrinks after a full collection, and fills again soon
         assertFlag("InitialHeapSize", 3L << 30, voter("JAVA_TOOL_OPTIONS", "-Xms3g"));
