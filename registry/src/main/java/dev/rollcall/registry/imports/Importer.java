@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -297,7 +298,7 @@ public final class Importer {
                 Write own = ImportWriter.own(options.name(), change.pair());
                 Map<String, Write> known = services.get(name[0]);
                 if (own != null) {
-                    services.computeIfAbsent(name[0], service -> new HashMap<>())
+                    services.computeIfAbsent(name[0], service -> new TreeMap<>())
                             .put(own.instance().id(), own);
                     affected.accept(name[0]);
                 } else if (known != null && name.length == 2 && known.remove(name[1]) != null) {

@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -334,7 +335,7 @@ final class CopyWriter {
                 Pair pair = change.pair();
                 String[] name = pair.key().substring(prefix.length()).split("/", 2);
                 if (name.length == 2) {
-                    Map<String, Copy> copies = services.computeIfAbsent(name[0], service -> new HashMap<>());
+                    Map<String, Copy> copies = services.computeIfAbsent(name[0], service -> new TreeMap<>());
                     int before = copies.size();
                     Copy copy = change.deleted() ? null : new Copy(digest(pair.value()), null);
                     copies.compute(name[1], (id, old) -> copy);

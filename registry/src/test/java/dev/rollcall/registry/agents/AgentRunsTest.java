@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.ManualScheduler;
+import dev.rollcall.registry.fixture.RetainedHeap;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.NodeState;
@@ -101,5 +102,26 @@ class AgentRunsTest {
 
         assertEquals(Map.of(), aliveAgents());
         assertEquals(Map.of("voter", true), aliveNodes());
+    }
+
+    @Test
+    void countsItsRealMemoryAfterChurn() {
+        VanishedAgents agents = new VanishedAgents(loop, store, 1 << 20);
+        agents.start();
+        RetainedHeap heap =
+                new RetainedHeap(agents, EventLoopExecutor.class, InMemoryKeyValue.class, ManualScheduler.class);
+        for (int i = 0; i < 3_000; i++) {
+            AgentIdentity run = new AgentIdentity("a" + i, 1);
+            String key = AgentRecord.key("", run);
+            store.put(key, record(run).encode());
+            store.put(key + AgentRecord.ALIVE, "");
+            if (i % 3 != 0) {
+                store.delete(key, key + AgentRecord.ALIVE);
+            }
+            clock.advance(Duration.ofMillis(1));
+        }
+        clock.advance(Duration.ofMinutes(1));
+        assertEquals(1_000, agents.alive());
+        heap.assertWithin(agents.heapBytes());
     }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.fixture.RetainedHeap;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
@@ -27,6 +28,17 @@ class HistoryMemoryTest {
         assertNull(
                 Objects.requireNonNull(tracker.apply(put("b", 3, 5))).change(),
                 "a known instance is not registered again");
+    }
+
+    @Test
+    void realMemoryStaysWithinTheLimit() {
+        InstanceTracker tracker = new InstanceTracker(500);
+        RetainedHeap heap = new RetainedHeap(tracker);
+        for (int i = 1; i <= 5_000; i++) {
+            tracker.apply(put("i" + i, 2L * i, 2L * i));
+            tracker.apply(new Change(new Pair(Records.key("orders", "i" + (i - 499)), "", 0, 2L * i + 1, 0), true));
+        }
+        heap.assertWithin(tracker.size() * HistoryMemory.MAX_BYTES / HistoryMemory.MAX_ENTRIES);
     }
 
     private static Change put(String id, long createRevision, long modRevision) {

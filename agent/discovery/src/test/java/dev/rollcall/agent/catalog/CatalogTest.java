@@ -9,8 +9,11 @@ import dev.rollcall.agent.catalog.CatalogStatus.State;
 import dev.rollcall.agent.catalog.filter.FilterException;
 import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.RetainedHeap;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.table.EndpointTable;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -219,6 +222,22 @@ class CatalogTest {
         assertEquals(
                 "an index requires 256 MiB of memory outside the heap, available are 128",
                 MemoryCheck.obstacle(256L << 20, 128L << 20));
+    }
+
+    @Test
+    void countsItsRealMemoryAfterChurn() {
+        Catalog created = catalog(IndexLoader::start, DEFAULT_LIMITS);
+        ids(created, "zone == us");
+        long emptyBytes = created.status().bytes();
+        RetainedHeap heap = new RetainedHeap(created, Vertx.class, Context.class, EndpointTable.class, Instance.class);
+        for (int round = 0; round < 4; round++) {
+            for (int i = 0; i < 900; i++) {
+                store.delete(instance("s" + i % 50, "i" + (round - 1) + "-" + i, ""));
+                store.put(instance("s" + i % 50, "i" + round + "-" + i, "z" + round));
+            }
+            assertEquals(900, ids(created, "zone == z" + round).size());
+        }
+        heap.assertWithin(created.status().bytes() - emptyBytes);
     }
 
     private VoterClient noVoter() {

@@ -3,6 +3,7 @@ package dev.rollcall.agent.xds;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.net.ResolvedHosts;
 import dev.rollcall.agent.xds.Assignments.Endpoint;
+import dev.rollcall.net.heap.ShrinkingSet;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.Lookup;
@@ -13,7 +14,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -42,7 +42,7 @@ final class ServiceFeed {
     private final Lookup lookup;
     private final ResolvedHosts hosts;
     private final Subscription subscription;
-    private final Set<Runnable> listeners = new LinkedHashSet<>();
+    private final Set<Runnable> listeners = new ShrinkingSet<>();
     private final Map<String, ByteString> encoded = new HashMap<>();
 
     private @Nullable ServiceView view;

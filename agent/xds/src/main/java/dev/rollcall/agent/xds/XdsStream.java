@@ -12,6 +12,7 @@ import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
 import dev.rollcall.agent.xds.XdsProto.DiscoveryResponse;
 import dev.rollcall.agent.xds.XdsProto.Node;
 import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.net.heap.ShrinkingSet;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.Targets;
@@ -20,10 +21,8 @@ import io.vertx.core.Context;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -87,13 +86,13 @@ final class XdsStream implements CallListener {
     private final Feeds feeds;
     private final Runnable directoryListener = this::directoryChanged;
 
-    private final Map<String, Watch> watches = new HashMap<>();
+    private final Map<String, Watch> watches = new TreeMap<>();
     /** Types for which the client has named a resource. For the others, no name means all. */
     private final Set<ResourceType> named = EnumSet.noneOf(ResourceType.class);
 
     private final Set<ResourceType> wildcards = EnumSet.noneOf(ResourceType.class);
     private final Set<ResourceType> unsentLists = EnumSet.noneOf(ResourceType.class);
-    private final Set<Watch> unsentAssignments = new LinkedHashSet<>();
+    private final Set<Watch> unsentAssignments = new ShrinkingSet<>();
 
     /** The services of the wildcard that the client may read; null while they are unknown. */
     private @Nullable Map<String, Listed> readable;

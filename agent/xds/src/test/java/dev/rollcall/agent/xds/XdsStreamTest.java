@@ -23,6 +23,7 @@ import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.grpc.GrpcServer;
 import dev.rollcall.agent.grpc.GrpcService;
 import dev.rollcall.agent.grpc.ReadinessGate;
+import dev.rollcall.agent.grpc.ServerCall;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
@@ -37,6 +38,7 @@ import dev.rollcall.agent.xds.XdsProto.Node;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.RetainedHeap;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -51,6 +53,7 @@ import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.registry.table.Targets;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.net.SocketAddress;
@@ -511,5 +514,23 @@ class XdsStreamTest {
                 .details(InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withNames("primary.db", ""))));
         assertEquals("CLUSTER db " + Labels.of("primary.db") + " primary.db", client.next());
         assertEquals("ASSIGNMENT primary.db[2]", client.next());
+    }
+
+    @Test
+    void countsItsRealMemoryAfterChurn() throws Exception {
+        XdsService xds = start(PATIENT);
+        new Client().ask(ASSIGNMENT, "web").next();
+        RetainedHeap heap = new RetainedHeap(
+                List.of(xds, table), Vertx.class, Context.class, ServerCall.class, MemoryBackend.class);
+        String[] names = IntStream.range(0, 1_000).mapToObj(i -> "s" + i).toArray(String[]::new);
+        for (int i = 0; i < 10; i++) {
+            Client client = new Client();
+            client.ask(CLUSTER, names).next();
+            heap.assertWithin(xds.bytes());
+            assertEquals("CLUSTER web", client.ask(CLUSTER, "web").next());
+        }
+        // The table ends the subscriptions on its own loop.
+        put(instance("other", 1));
+        heap.assertWithin(xds.bytes());
     }
 }

@@ -1,9 +1,9 @@
 package dev.rollcall.registry.table;
 
+import dev.rollcall.net.heap.ShrinkingSet;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
@@ -81,7 +81,7 @@ final class UpdateNotifier {
 
     private final class Topic {
         private final String service;
-        private final Set<Subscriber> subscribers = new LinkedHashSet<>();
+        private final Set<Subscriber> subscribers = new ShrinkingSet<>();
         private boolean coalescing;
         private boolean pending;
         private boolean pendingReset;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.fixture.RetainedHeap;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.Instance;
@@ -30,7 +31,8 @@ class TableLimitTest {
     private static final int LARGE = 15_000;
 
     private final SortedMap<String, Pair> store = new TreeMap<>();
-    private final TableModel model = new TableModel(new MassLossProtection(MassLossProtection.MAX_LOSSES), () -> 0);
+    private final MassLossProtection protection = new MassLossProtection(MassLossProtection.MAX_LOSSES);
+    private final TableModel model = new TableModel(protection, () -> 0);
     private long revision = 1;
     private boolean watching = true;
     private long lease;
@@ -236,6 +238,26 @@ class TableLimitTest {
         }
         List.copyOf(store.keySet()).forEach(this::delete);
         assertEquals(0, model.usage().bytes());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 7})
+    void countsItsRealMemoryAfterChurn(int leaseId) {
+        lease = leaseId;
+        model.setMaxBytes(100 * MAX_BYTES);
+        RetainedHeap heap = new RetainedHeap(model);
+        for (int round = 1; round <= 3; round++) {
+            for (int service = 0; service < 25; service++) {
+                putMany("s" + service, 40, round);
+            }
+            list();
+            heap.assertWithin(model.usage().bytes());
+            List.copyOf(store.keySet()).stream()
+                    .filter(key -> !key.endsWith("0"))
+                    .forEach(this::delete);
+            protection.takeAdded(); // as the table does, to probe them
+            heap.assertWithin(model.usage().bytes());
+        }
     }
 
     private void assertWithinLimit() {

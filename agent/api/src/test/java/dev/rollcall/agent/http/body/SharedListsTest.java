@@ -2,6 +2,7 @@ package dev.rollcall.agent.http.body;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.rollcall.registry.fixture.RetainedHeap;
 import io.vertx.core.buffer.Buffer;
 import java.util.Iterator;
 import java.util.List;
@@ -59,5 +60,16 @@ class SharedListsTest {
         assertEquals(10, encoded);
         length("list 0", state, bytes, 1);
         assertEquals(11, encoded);
+    }
+
+    @Test
+    void realMemoryStaysWithinTheLimit() {
+        RetainedHeap heap = new RetainedHeap(lists);
+        for (int partBytes : List.of(10, 1_000, 10_000)) {
+            for (int i = 0; i < 5_000; i++) {
+                length("list " + i, new Object(), partBytes, 2);
+            }
+            heap.assertWithin(SharedLists.MAX_BYTES);
+        }
     }
 }

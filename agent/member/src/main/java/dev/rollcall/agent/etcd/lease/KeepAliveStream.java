@@ -41,7 +41,7 @@ public final class KeepAliveStream extends ServedStream {
     private final LeaseClock clock;
     private final MemberInfo info;
     private final OpenStreams openStreams;
-    private final ArrayDeque<Renewal> pending = new ArrayDeque<>();
+    private ArrayDeque<Renewal> pending = new ArrayDeque<>(1);
     private long activeNanos = System.nanoTime();
     private boolean halfClosed;
 
@@ -90,6 +90,9 @@ public final class KeepAliveStream extends ServedStream {
                 return;
             }
             pending.remove();
+            if (pending.isEmpty()) {
+                pending = new ArrayDeque<>(1); // a deque keeps the capacity of its largest burst
+            }
             openStreams.release(RENEWAL_BYTES);
             LeaseKeepAliveResponse body = LeaseKeepAliveResponse.newBuilder()
                     .setID(renewal.leaseId)

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.etcd.watch;
 
+import dev.rollcall.net.heap.ShrinkingSet;
 import dev.rollcall.storage.mvcc.KeyInterval;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class IntervalTree<E> {
     private static final class Node<E> {
         private final KeyInterval range;
-        private final Set<E> elements = new LinkedHashSet<>(2);
+        private final Set<E> elements = new ShrinkingSet<>();
         private @Nullable Node<E> left;
         private @Nullable Node<E> right;
         private int height = 1;

@@ -20,9 +20,9 @@ import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.mvcc.KeyInterval;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +67,9 @@ public final class WatchStream extends ServedStream {
     /** Auth store for which the access of all watchers was checked. */
     private AuthState checked;
 
-    private final Map<Long, Watcher> watchers = new HashMap<>();
+    /** A hash map would keep its table after the watchers have released their memory. */
+    private final Map<Long, Watcher> watchers = new TreeMap<>();
+
     private long nextId;
     private int unreadResponses;
     private @Nullable Long progressTimer;

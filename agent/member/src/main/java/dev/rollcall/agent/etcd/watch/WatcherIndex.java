@@ -2,9 +2,9 @@ package dev.rollcall.agent.etcd.watch;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.rollcall.net.heap.ShrinkingSet;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,7 +23,7 @@ final class WatcherIndex {
     void add(Watcher watcher) {
         boolean added = watcher.range.single()
                 ? singleKeys
-                        .computeIfAbsent(keyOf(watcher), key -> new LinkedHashSet<>())
+                        .computeIfAbsent(keyOf(watcher), key -> new ShrinkingSet<>())
                         .add(watcher)
                 : ranges.add(watcher.range, watcher);
         size.addAndGet(added ? 1 : 0);
