@@ -12,6 +12,7 @@ import dev.rollcall.agent.grpc.GrpcServer;
 import dev.rollcall.agent.grpc.ReadinessGate;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.gateway.GatewayRoutes;
+import dev.rollcall.agent.member.membership.ReplacedAddresses;
 import dev.rollcall.agent.member.membership.StartupProgress;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.fixture.Await;
@@ -31,7 +32,7 @@ final class LocalMember implements AutoCloseable {
         AgentConfig config = ConfigLoader.load(flags.toArray(String[]::new), Map.of());
         Metrics metrics = new Metrics();
         GrpcMetrics calls = new GrpcMetrics(metrics);
-        role = new VoterRole(vertx, config, metrics, reason -> {}, new StartupProgress());
+        role = new VoterRole(vertx, config, new ReplacedAddresses(config.storage().dataDir()), metrics, reason -> {}, new StartupProgress());
         Await.value(role.start());
         Await.until(
                 "the member list contains the name and URLs",

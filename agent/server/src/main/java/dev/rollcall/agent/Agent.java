@@ -28,6 +28,7 @@ import dev.rollcall.agent.log.ProcessLog;
 import dev.rollcall.agent.member.api.MemberRemovedException;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.membership.LostDisk;
+import dev.rollcall.agent.member.membership.ReplacedAddresses;
 import dev.rollcall.agent.member.membership.StartupProgress;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
@@ -45,9 +46,9 @@ import dev.rollcall.net.Backoff;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.net.heap.PauseLimit;
 import dev.rollcall.net.platform.Platform;
+import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.sqlite.AddressFile;
 import dev.rollcall.storage.sqlite.DataDirectory;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -63,9 +64,11 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,6 +80,7 @@ public final class Agent {
     private static final long START_TIMEOUT_S = 30;
     private static final Duration HEALTH_TIMEOUT = Duration.ofSeconds(5);
     private static final long PROGRESS_MS = 1_000;
+    private static final long ADDRESS_CHECK_MS = 1_000;
 
     private final AgentConfig config;
     /** Whether the flags make this agent a voter. After the loss of its disk, its role is another one. */
@@ -98,6 +102,7 @@ public final class Agent {
     private final CountDownLatch removed = new CountDownLatch(1);
     private volatile Handler<HttpServerRequest> httpHandler;
     private volatile Handler<HttpServerRequest> probeHandler;
+    private final ReplacedAddresses addresses;
     private final ClientPorts ports;
     private final DnsServer dns;
     private final List<String> ownAddresses;
@@ -146,7 +151,9 @@ public final class Agent {
         });
         this.probeHandler = httpHandler;
         this.ownAddresses = Discovery.ownAddresses(config.discovery().services());
-        this.ports = new ClientPorts(vertx, config, loops, connections);
+        this.addresses = new ReplacedAddresses(config.storage().dataDir());
+        addresses.refresh(listenHosts());
+        this.ports = new ClientPorts(vertx, config, addresses, loops, connections);
         addPorts();
         CertificateRefresh.start(vertx, config.tls().all(), config.files(), metrics);
         this.dns = new DnsServer(config.discovery().dns(), metrics);
@@ -157,29 +164,36 @@ public final class Agent {
         AgentConfig.Listen listen = config.listen();
         Handler<HttpServerRequest> http = request -> httpHandler.handle(request);
         Handler<HttpServerRequest> clients = listen.httpUrls().isEmpty() ? http : Agent::refuseHttp;
-        List<HttpUrl> clientUrls =
-                listen.clientUrls().stream().map(this::replaceLostAddress).toList();
-        ports.add(Flag.LISTEN_CLIENT_URLS, clientUrls, gate, clients);
+        ports.add(Flag.LISTEN_CLIENT_URLS, listen.clientUrls(), gate, clients);
         ports.addSockets(gate, clients);
         ports.add(Flag.LISTEN_CLIENT_HTTP_URLS, listen.httpUrls(), null, http);
         ports.add(Flag.LISTEN_METRICS_URLS, listen.metricsUrls(), null, request -> probeHandler.handle(request));
     }
 
-    /**
-     * Replaces a listen address that this host has lost since an earlier start. An address that it never had is a
-     * configuration error.
-     */
-    private HttpUrl replaceLostAddress(HttpUrl given) {
-        if (config.identity().role() == ConfiguredRole.CLIENT || !HostAddress.isUnassigned(given.host())) {
-            return given;
-        }
-        String lost = given.host();
-        String ofInterface = new AddressFile(config.storage().dataDir()).read().get(lost);
-        Optional<String> address = Optional.ofNullable(ofInterface)
-                .flatMap(name -> HostAddress.ofInterface(name).or(HostAddress::ofDefaultRoute));
-        address.ifPresent(now ->
-                log.warn("listen address {} is no longer assigned to this host, listening on {} instead", lost, now));
-        return address.map(given::withHost).orElse(given);
+    /** The hosts of all flags that decide where a port listens. */
+    private List<String> listenHosts() {
+        Stream<String> ofUrls = Stream.of(
+                        config.listen().clientUrls(),
+                        config.listen().httpUrls(),
+                        config.listen().metricsUrls(),
+                        config.cluster().listenPeerUrls(),
+                        config.cluster().bootstrap().initialAdvertisePeerUrls())
+                .flatMap(List::stream)
+                .map(HttpUrl::host);
+        return Stream.concat(ofUrls, config.discovery().dns().listen().stream().map(HostPort::host)).toList();
+    }
+
+    /** @param lastError the failure of the previous check, which is not logged again */
+    private void followAddresses(String lastError) {
+        vertx.timer(ADDRESS_CHECK_MS).onSuccess(due -> vertx.executeBlocking(Executors.callable(() -> addresses.refresh(List.of())))
+                .compose(v -> Future.join(ports.update(), dns.follow(addresses::listenHosts, addresses::current)))
+                .onComplete(done -> {
+                    String error = done.succeeded() ? "" : String.valueOf(done.cause().getMessage());
+                    if (done.failed() && !error.equals(lastError)) {
+                        log.warn("applying an address change of this host failed, will retry: {}", error);
+                    }
+                    followAddresses(error);
+                }));
     }
 
     private static void refuseHttp(HttpServerRequest request) {
@@ -196,8 +210,8 @@ public final class Agent {
     /** Takes time in proportion to the size of the store. */
     private Components recover() {
         AgentRole role = switch (config.identity().role()) {
-            case VOTER -> new VoterRole(vertx, config, metrics, this::exitRemoved, recovery);
-            case AUTO -> new AutoRole(vertx, config, metrics, configuredVoter);
+            case VOTER -> new VoterRole(vertx, config, addresses, metrics, this::exitRemoved, recovery);
+            case AUTO -> new AutoRole(vertx, config, addresses, metrics, configuredVoter);
             case CLIENT -> ClientRole.of(vertx, config);
         };
         StatusProbes probes = new StatusProbes(
@@ -210,13 +224,6 @@ public final class Agent {
         BackendHealth health =
                 new BackendHealth(own, role, HEALTH_TIMEOUT, recovery::text, discovery::checkProblem, firstList::await);
         return new Components(role, health, probes, discovery);
-    }
-
-    private void addressChanged(Discovery discovery, @Nullable String address) {
-        discovery.addressChanged(address);
-        if (address != null && !HostAddress.isLoopback(address)) {
-            ports.addressChanged(address);
-        }
     }
 
     /**
@@ -288,8 +295,11 @@ public final class Agent {
     }
 
     private void start() {
-        ports.open(Agent::await);
-        await(dns.open());
+        await(ports.open());
+        await(dns.follow(addresses::listenHosts, addresses::current));
+        if (listenHosts().stream().anyMatch(HostAddress::isExternal)) {
+            followAddresses("");
+        }
         long progressTimer = vertx.setPeriodic(PROGRESS_MS, id -> reportProgress());
         Components created = recover();
         AgentRole role = created.role();
@@ -313,7 +323,7 @@ public final class Agent {
         discovery.start();
         pidFile().ifPresent(file -> drainOnSignal(discovery, file));
         reloader.start(discovery::reconfigure);
-        role.followAddress(address -> addressChanged(discovery, address));
+        role.followAddress(discovery::addressChanged);
         EndpointTable table = discovery.registry().table();
         outageTimer = OutageWatch.start(vertx, role, table);
         if (config.identity().role() != ConfiguredRole.CLIENT) {

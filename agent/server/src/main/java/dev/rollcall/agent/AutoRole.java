@@ -17,6 +17,7 @@ import dev.rollcall.agent.member.api.MemberRemovedException;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.autopilot.AgentOffer;
 import dev.rollcall.agent.member.autopilot.MissingVote;
+import dev.rollcall.agent.member.membership.ReplacedAddresses;
 import dev.rollcall.agent.member.membership.StartupProgress;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
@@ -70,6 +71,7 @@ final class AutoRole implements AgentRole {
 
     private final Vertx vertx;
     private final AgentConfig config;
+    private final ReplacedAddresses addresses;
     /** For the metrics of the current member. */
     private final Metrics metrics;
 
@@ -98,9 +100,10 @@ final class AutoRole implements AgentRole {
     private volatile Consumer<@Nullable String> addressListener = address -> {};
 
     /** @param configuredVoter whether the agent has the flags of a voter, and this role because it has lost its data */
-    AutoRole(Vertx vertx, AgentConfig config, Metrics metrics, boolean configuredVoter) {
+    AutoRole(Vertx vertx, AgentConfig config, ReplacedAddresses addresses, Metrics metrics, boolean configuredVoter) {
         this.vertx = vertx;
         this.config = config;
+        this.addresses = addresses;
         this.metrics = metrics.scope();
         this.missingVote = new MissingVote(
                 config.identity().name(), config.cluster().voters().count(), configuredVoter, ownIds);
@@ -251,7 +254,7 @@ final class AutoRole implements AgentRole {
 
     private void start(AgentConfig ofMember) throws InterruptedException, ExecutionException, TimeoutException {
         removed = null;
-        VoterRole starting = new VoterRole(vertx, ofMember, metrics, reason -> removed = reason, new StartupProgress());
+        VoterRole starting = new VoterRole(vertx, ofMember, addresses, metrics, reason -> removed = reason, new StartupProgress());
         ownIds.add(starting.member().info().memberId());
         try {
             await(starting.start());
@@ -343,11 +346,11 @@ final class AutoRole implements AgentRole {
     private List<HttpUrl> peerUrls() {
         List<HttpUrl> given = config.cluster().bootstrap().initialAdvertisePeerUrls();
         if (!given.isEmpty()) {
-            return given;
+            return addresses.current(given);
         }
         List<HttpUrl> listen = config.cluster().listenPeerUrls();
         if (!listen.isEmpty() && listen.stream().noneMatch(HttpUrl::wildcard)) {
-            return listen;
+            return addresses.current(listen);
         }
         String host = hostAddress;
         int port = listen.isEmpty() ? DEFAULT_PEER_PORT : listen.get(0).port();

@@ -8,7 +8,8 @@ import dev.rollcall.agent.grpc.GrpcServer;
 import dev.rollcall.agent.grpc.ReadinessGate;
 import dev.rollcall.agent.grpc.ServerTls;
 import dev.rollcall.agent.member.api.StartException;
-import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.agent.member.membership.ReplacedAddresses;
+import dev.rollcall.agent.net.ListenerSet;
 import dev.rollcall.agent.runtime.UnixSocket;
 import dev.rollcall.agent.tls.CertificateNames;
 import dev.rollcall.agent.tls.TlsCredentials;
@@ -24,16 +25,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The listeners of {@code --listen-client-urls} and similar flags. Reopens them at a new address when the host loses the old
- * one.
- */
+/** The listeners of {@code --listen-client-urls} and similar flags, at the addresses that {@link ReplacedAddresses} gives. */
 final class ClientPorts {
     private static final Logger log = LoggerFactory.getLogger(ClientPorts.class);
 
@@ -42,10 +38,10 @@ final class ClientPorts {
     private final int loops;
     private final ClientConnections connections;
     private final List<Listener> listeners = new ArrayList<>();
-    private final Map<Listener, Future<GrpcServer>> ports = new LinkedHashMap<>();
-
-    /** Addresses that could be bound without being assigned, such as a floating one. No other address may stand in for them. */
-    private final Set<SocketAddress> foreign = ConcurrentHashMap.newKeySet();
+    private final ReplacedAddresses replaced;
+    private final ListenerSet<Listener> ports = new ListenerSet<>(this::listen);
+    /** Listeners at one address of an interface each, which the host may lose. */
+    private final List<Listener> following = new ArrayList<>();
 
     /**
      * The addresses of one flag that have the same encryption. The other components are those of {@link GrpcServer#listen}.
@@ -58,11 +54,16 @@ final class ClientPorts {
             List<SocketAddress> addresses,
             @Nullable ServerTls tls,
             @Nullable ReadinessGate gate,
-            Handler<HttpServerRequest> http) {}
+            Handler<HttpServerRequest> http) {
+        Listener at(List<SocketAddress> others) {
+            return new Listener(flag, others, tls, gate, http);
+        }
+    }
 
-    ClientPorts(Vertx vertx, AgentConfig config, int loops, ClientConnections connections) {
+    ClientPorts(Vertx vertx, AgentConfig config, ReplacedAddresses replaced, int loops, ClientConnections connections) {
         this.vertx = vertx;
         this.config = config;
+        this.replaced = replaced;
         this.loops = loops;
         this.connections = connections;
     }
@@ -81,8 +82,22 @@ final class ClientPorts {
                     .toList();
             if (!addresses.isEmpty()) {
                 ServerTls tls = served.contains(true) ? tls(served.contains(false)) : null;
-                listeners.add(new Listener(flag, addresses, tls, gate, http));
+                add(new Listener(flag, addresses, tls, gate, http));
             }
+        }
+    }
+
+    private void add(Listener listener) {
+        List<SocketAddress> fixed = new ArrayList<>();
+        for (SocketAddress address : listener.addresses()) {
+            if (replaced.isOwn(address.host())) {
+                following.add(listener.at(List.of(address)));
+            } else {
+                fixed.add(address);
+            }
+        }
+        if (!fixed.isEmpty()) {
+            listeners.add(listener.at(fixed));
         }
     }
 
@@ -111,62 +126,36 @@ final class ClientPorts {
                 ServerTls.HANDSHAKE_TIMEOUT_MS);
     }
 
-    /**
-     * Starts the listeners in turn.
-     *
-     * @param await waits for one listener, which fails with a message for the operator if an address is in use
-     */
-    void open(Consumer<Future<GrpcServer>> await) {
-        for (Listener listener : listeners) {
-            for (SocketAddress address : listener.addresses()) {
-                if (address.isDomainSocket()) {
-                    UnixSocket.prepare(vertx, Path.of(address.path()));
-                } else if (HostAddress.isUnassigned(address.host())) {
-                    foreign.add(address);
-                }
-            }
-            await.accept(listen(listener)
-                    .recover(e -> Future.failedFuture(new StartException(
-                            "cannot listen on " + listener.addresses() + ": " + e.getMessage() + "; choose another "
-                                    + listener.flag(),
-                            e))));
-        }
+    /** Starts the listeners. Fails with a message for the operator if an address is in use. */
+    Future<Void> open() {
+        config.listen().clientSockets().forEach(socket -> UnixSocket.prepare(vertx, Path.of(socket.path())));
+        return update();
     }
 
-    /** Listens on the new address of this host instead of lost ones. Thread-safe. */
-    void addressChanged(String address) {
-        for (Listener old : listeners) {
-            List<SocketAddress> replacements = old.addresses().stream()
-                    .filter(at -> at.isInetSocket() && !foreign.contains(at) && HostAddress.isUnassigned(at.host()))
-                    .map(at -> SocketAddress.inetSocketAddress(at.port(), address))
-                    .toList();
-            if (!replacements.isEmpty()) {
-                Listener moved = new Listener(old.flag(), replacements, old.tls(), old.gate(), old.http());
-                listen(moved).onFailure(e -> {
-                    log.warn("cannot listen on {}: {}", replacements, e.getMessage());
-                    remove(moved);
-                });
+    /** Applies the changes of the host's addresses. Thread-safe. */
+    Future<Void> update() {
+        List<Listener> wanted = new ArrayList<>(listeners);
+        for (Listener listener : following) {
+            SocketAddress given = listener.addresses().get(0);
+            for (String host : replaced.listenHosts(given.host())) {
+                wanted.add(listener.at(List.of(SocketAddress.inetSocketAddress(given.port(), host))));
             }
         }
+        return ports.update(wanted);
     }
 
-    private synchronized Future<GrpcServer> listen(Listener listener) {
-        return ports.computeIfAbsent(listener, at -> {
-            var server =
-                    new GrpcServer.Config(at.addresses(), loops, config.limits().connection(), at.tls());
-            String encryption = at.tls() == null ? "" : " with TLS";
-            return GrpcServer.listen(vertx, server, connections, at.gate(), at.http())
-                    .onSuccess(v -> log.info("listening on {}{} ({})", at.addresses(), encryption, at.flag()));
-        });
-    }
-
-    private synchronized void remove(Listener listener) {
-        ports.remove(listener);
+    private Future<ListenerSet.Open> listen(Listener at) {
+        var server = new GrpcServer.Config(at.addresses(), loops, config.limits().connection(), at.tls());
+        String encryption = at.tls() == null ? "" : " with TLS";
+        return GrpcServer.listen(vertx, server, connections, at.gate(), at.http())
+                .onSuccess(v -> log.info("listening on {}{} ({})", at.addresses(), encryption, at.flag()))
+                .<ListenerSet.Open>map(listening -> listening::close)
+                .recover(e -> Future.failedFuture(new StartException(
+                        "cannot listen on " + at.addresses() + ": " + e.getMessage() + "; choose another " + at.flag(), e)));
     }
 
     /** Closes the listeners and all their connections. */
-    synchronized Future<Void> close() {
-        var open = ports.values().stream().filter(Future::succeeded).map(Future::result);
-        return Future.join(open.map(GrpcServer::close).toList()).mapEmpty();
+    Future<Void> close() {
+        return ports.close();
     }
 }

@@ -16,6 +16,7 @@ import dev.rollcall.agent.member.Member;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.apply.AutoCompactor;
 import dev.rollcall.agent.member.consensus.Fatal;
+import dev.rollcall.agent.member.membership.ReplacedAddresses;
 import dev.rollcall.agent.member.membership.StartupProgress;
 import dev.rollcall.agent.member.metrics.MemberEvents;
 import dev.rollcall.agent.member.metrics.RequestDurations;
@@ -65,12 +66,12 @@ final class VoterRole implements AgentRole {
      * @param recovery receives the progress
      */
     VoterRole(
-            Vertx vertx, AgentConfig config, Metrics metrics, Consumer<String> exitRemoved, StartupProgress recovery) {
+            Vertx vertx, AgentConfig config, ReplacedAddresses addresses, Metrics metrics, Consumer<String> exitRemoved, StartupProgress recovery) {
         requireHeapFor(config.limits().maxRequestBytes());
         this.vertx = vertx;
         this.config = config;
         this.member = new Member(
-                vertx, config.member(), Fatal.halt(() -> ProcessLog.halt(1)), events(metrics, exitRemoved), recovery);
+                vertx, config.member(), addresses, Fatal.halt(() -> ProcessLog.halt(1)), events(metrics, exitRemoved), recovery);
         this.backend = new MemberBackend(
                 vertx,
                 new MemberComponents(

@@ -17,6 +17,7 @@ import dev.rollcall.agent.etcd.rpc.MemoryBackend;
 import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.grpc.KeepaliveTimes;
+import dev.rollcall.agent.member.membership.ReplacedAddresses;
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
@@ -83,7 +84,7 @@ class OwnConnectionTest {
         AgentConfig config =
                 ConfigLoader.load(new String[] {"--role=" + name, join, "--data-dir=" + directory}, Map.of());
         AgentRole role = name.equals("auto")
-                ? new AutoRole(server.vertx(), config, new Metrics(), false)
+                ? new AutoRole(server.vertx(), config, new ReplacedAddresses(config.storage().dataDir()), new Metrics(), false)
                 : ClientRole.of(server.vertx(), config);
         server.closeLater(() -> {
             role.stop();

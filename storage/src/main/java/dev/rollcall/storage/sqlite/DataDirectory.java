@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * log.db        Raft log, hard state, identity of the member
  * log.end       last durable log index, term and vote
  * progress      last applied log index, and when the member was last up to date
- * addresses     addresses of this host in the member's URLs
+ * addresses     addresses of this host in the agent's URLs; stays when the member is removed or replaced
  * state-1.db    state machine
  * ballast       reserved disk space, deleted when the disk is full
  * native/       SQLite library unpacked by the driver
@@ -46,7 +46,7 @@ public final class DataDirectory implements AutoCloseable {
     private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
     private static final String MEMBER_FILE =
-            "(log|state-\\d+|copy-\\d+)\\.db(-wal|-shm|-journal)?|log\\.end|progress|addresses|forced|incoming\\.(part|meta)";
+            "(log|state-\\d+|copy-\\d+)\\.db(-wal|-shm|-journal)?|log\\.end|progress|forced|incoming\\.(part|meta)";
 
     /** Files by which the data directories of other programs are recognized, and the program. */
     private static final Map<String, String> OTHER_STORES = new TreeMap<>(

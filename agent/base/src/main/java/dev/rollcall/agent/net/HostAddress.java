@@ -10,8 +10,11 @@ import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -80,7 +83,7 @@ public final class HostAddress {
     }
 
     /** The local address on the default route; empty if there is none. Never blocks. */
-    public static Optional<String> ofDefaultRoute() {
+    private static Optional<String> ofDefaultRoute() {
         return localAddressFor(TEST_NET_ADDRESS);
     }
 
@@ -125,27 +128,36 @@ public final class HostAddress {
         return address != null && !address.isAnyLocalAddress() && !isAssigned(literal);
     }
 
-    /** Name of the network interface that has this IP address; empty for a host name or if there is no such interface. */
-    public static Optional<String> interfaceOf(String literal) {
-        InetAddress address = address(literal);
-        try {
-            return Optional.ofNullable(address == null ? null : NetworkInterface.getByInetAddress(address))
-                    .map(NetworkInterface::getName);
+    /** Whether this is an IP address other than a wildcard or a loopback address. */
+    public static boolean isExternal(String host) {
+        InetAddress address = address(host);
+        return address != null && !address.isAnyLocalAddress() && !address.isLoopbackAddress();
+    }
+
+    /** The {@linkplain #isExternal external} addresses by the name of their interface: sorted, as in RFC 5952, without a zone. */
+    public static Map<String, List<String>> byInterface() throws SocketException {
+        Map<String, List<String>> interfaces = new TreeMap<>();
+        for (NetworkInterface each : NetworkInterface.networkInterfaces().toList()) {
+            Stream<String> addresses = each.inetAddresses().map(NetUtil::toAddressString);
+            interfaces.put(each.getName(), addresses.filter(HostAddress::isExternal).sorted().toList());
+        }
+        return interfaces;
+    }
+
+    /**
+     * Whether a socket can be bound to this IP address. That fails for a new IPv6 address during duplicate address detection, and
+     * can succeed for a floating address that no interface has.
+     */
+    public static boolean canBind(String literal) {
+        try (DatagramSocket probe = new DatagramSocket(new InetSocketAddress(literal, 0))) {
+            return probe.isBound();
         } catch (SocketException e) {
-            return Optional.empty();
+            return false;
         }
     }
 
-    /** The first address of the network interface with this name, IPv4 before IPv6; empty if it has none or is down. */
-    public static Optional<String> ofInterface(String name) {
-        try {
-            return firstExternal(Stream.ofNullable(NetworkInterface.getByName(name)));
-        } catch (SocketException e) {
-            return Optional.empty();
-        }
-    }
-
-    static @Nullable InetAddress address(String literal) {
+    /** Parses an IP address and drops its zone; null for a host name. */
+    public static @Nullable InetAddress address(String literal) {
         byte[] address = NetUtil.createByteArrayFromIpAddressString(literal);
         try {
             return address == null ? null : InetAddress.getByAddress(address);

@@ -2,6 +2,7 @@ package dev.rollcall.agent.dns;
 
 import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.agent.net.ListenerSet;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.dns.DnsCatalog;
 import dev.rollcall.registry.dns.DnsQuery;
@@ -21,6 +22,7 @@ import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.flow.FlowControlHandler;
 import io.netty.handler.timeout.IdleStateHandler;
+import io.netty.util.NetUtil;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -28,6 +30,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +55,7 @@ public final class DnsServer {
     private final DnsService service;
     private final TcpConnections connections;
     private final @Nullable EventLoopGroup loop;
+    private final ListenerSet<HostPort> listeners = new ListenerSet<>(this::listen);
     /** Listen addresses, except wildcards. */
     private final List<String> ownAddresses;
 
@@ -75,8 +79,9 @@ public final class DnsServer {
         this.ownAddresses = config.listen().stream()
                 .map(listen -> new InetSocketAddress(listen.host(), listen.port()).getAddress())
                 .filter(address -> address != null && !address.isAnyLocalAddress())
-                .map(InetAddress::getHostAddress)
+                .map(NetUtil::toAddressString)
                 .toList();
+        zone.setServerAddresses(ownAddresses);
         setHostAddress(null);
     }
 
@@ -126,17 +131,30 @@ public final class DnsServer {
         if (ownAddresses.isEmpty()) {
             String host = address != null ? address : HostAddress.primary().orElse("127.0.0.1");
             zone.setServerAddresses(List.of(host));
-        } else {
-            zone.setServerAddresses(ownAddresses);
         }
     }
 
     /** Opens the listeners. Fails with a message for the operator if an address cannot be used. */
     public Future<Void> open() {
-        return Future.all(config.listen().stream().map(this::listen).toList()).mapEmpty();
+        return listeners.update(config.listen());
     }
 
-    private Future<Void> listen(HostPort listen) {
+    /**
+     * Like {@link #open}, on a host whose addresses change. Each call applies the changes since the last one.
+     *
+     * @param listenHosts returns where to listen for a host of {@code --dns-listen}
+     * @param current returns the address that has replaced an address, else that address
+     */
+    public Future<Void> follow(Function<String, List<String>> listenHosts, UnaryOperator<String> current) {
+        if (!ownAddresses.isEmpty()) {
+            zone.setServerAddresses(ownAddresses.stream().map(current).toList());
+        }
+        return listeners.update(config.listen().stream()
+                .flatMap(given -> listenHosts.apply(given.host()).stream().map(host -> new HostPort(host, given.port())))
+                .toList());
+    }
+
+    private Future<ListenerSet.Open> listen(HostPort listen) {
         InetSocketAddress address = new InetSocketAddress(listen.host(), listen.port());
         String failure = "cannot listen for DNS at " + listen + ": ";
         if (address.isUnresolved()) {
@@ -144,8 +162,13 @@ public final class DnsServer {
                     new IOException(failure + "cannot resolve the host name; choose another --dns-listen"));
         }
         // Bind TCP first: it always fails if the port is in use, whereas UDP ports can be shared with another process.
-        return completion(bindTcp(address))
-                .compose(v -> completion(bindUdp(address)))
+        ChannelFuture tcp = bindTcp(address);
+        return completion(tcp)
+                .compose(v -> {
+                    ChannelFuture udp = bindUdp(address);
+                    ListenerSet.Open both = () -> Future.join(completion(tcp.channel().close()), completion(udp.channel().close()));
+                    return completion(udp).onFailure(e -> completion(tcp.channel().close())).map(both);
+                })
                 .onSuccess(v -> LOG.info("serving DNS on {} over UDP and TCP (--dns-listen)", listen))
                 .recover(e -> Future.failedFuture(
                         new IOException(failure + e.getMessage() + "; " + remedy(listen.port()), e)));

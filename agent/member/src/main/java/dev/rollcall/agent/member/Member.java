@@ -29,6 +29,7 @@ import dev.rollcall.agent.member.membership.MemberAddress;
 import dev.rollcall.agent.member.membership.MemberFiles;
 import dev.rollcall.agent.member.membership.MemberPublisher;
 import dev.rollcall.agent.member.membership.MemberRemoval;
+import dev.rollcall.agent.member.membership.ReplacedAddresses;
 import dev.rollcall.agent.member.membership.StartupProgress;
 import dev.rollcall.agent.member.membership.StoreIdentity;
 import dev.rollcall.agent.member.metrics.MemberEvents;
@@ -117,14 +118,14 @@ public final class Member {
      * @param recovery receives the progress of this constructor and of {@link #start}
      * @throws RuntimeException if the directory cannot be used, with a one-line message for the operator
      */
-    public Member(Vertx vertx, MemberConfig config, Fatal fatal, MemberEvents events, StartupProgress recovery) {
+    public Member(Vertx vertx, MemberConfig config, ReplacedAddresses addresses, Fatal fatal, MemberEvents events, StartupProgress recovery) {
         this.vertx = vertx;
         this.config = config;
         this.heap = HEAP.withRequestBytes(config.limits().maxRequestBytes());
         this.fatal = fatal;
         this.events = events;
         this.recovery = recovery;
-        this.files = MemberFiles.open(config, recovery);
+        this.files = MemberFiles.open(config, addresses, recovery);
         long self = files.identity().memberId();
         long timeoutMs = config.limits().requestTimeout().toMillis();
         ReplicatedState state = files.state();
@@ -223,8 +224,7 @@ public final class Member {
         installer.start();
         snapshots.start(consensus.snapshots(), cause -> fatal.stop("the snapshots' thread", cause));
         applyLoop.start(proposals);
-        address.refresh();
-        return peers.listen(address.listenPeerUrls()).onSuccess(v -> {
+        return publisher.listen().onSuccess(v -> {
             peers.members(table.peerUrls());
             consensus.start();
             publisher.start();

@@ -2,6 +2,7 @@ package dev.rollcall.agent.peer;
 
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.net.HostResolver;
+import dev.rollcall.agent.net.ListenerSet;
 import dev.rollcall.agent.peer.message.FrameType;
 import dev.rollcall.agent.peer.message.StreamKind;
 import dev.rollcall.agent.tls.FullHandshakes;
@@ -18,7 +19,6 @@ import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
 import java.nio.channels.ClosedChannelException;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -86,7 +86,7 @@ public final class Peers implements PeerCalls {
     private final HostResolver resolver;
     private final PeerLink.Parts linkParts;
     private final Map<Long, Links> links = new ConcurrentHashMap<>();
-    private final Map<HttpUrl, NetServer> servers = new ConcurrentHashMap<>();
+    private final ListenerSet<HttpUrl> servers = new ListenerSet<>(this::open);
     /** Peer URLs from the last handshake of each member. */
     private final Map<Long, List<HttpUrl>> handshakeUrls = new ConcurrentHashMap<>();
 
@@ -161,24 +161,15 @@ public final class Peers implements PeerCalls {
     }
 
     /**
-     * Listens for peers at these URLs in addition to the current ones. Any thread.
+     * Listens for peers at these URLs and no others. Any thread.
      *
      * @return fails with a message that contains the URL if its port is in use
      */
-    public synchronized Future<Void> listen(List<HttpUrl> urls) {
-        List<Future<?>> all = new ArrayList<>();
-        for (HttpUrl url : urls) {
-            if (!closed && !listensAt(url)) {
-                all.add(listen(url));
-            }
-        }
-        return Future.all(all).mapEmpty();
-    }
-
-    private boolean listensAt(HttpUrl url) {
-        return servers.keySet().stream()
-                .anyMatch(
-                        listening -> listening.equals(url) || (listening.wildcard() && listening.port() == url.port()));
+    public Future<Void> listen(List<HttpUrl> urls) {
+        // A port that is open at all addresses cannot be bound again.
+        Map<Integer, HttpUrl> wildcards = new HashMap<>();
+        urls.stream().filter(HttpUrl::wildcard).forEach(url -> wildcards.putIfAbsent(url.port(), url));
+        return servers.update(urls.stream().map(url -> wildcards.getOrDefault(url.port(), url)).toList());
     }
 
     /**
@@ -196,7 +187,7 @@ public final class Peers implements PeerCalls {
         return options;
     }
 
-    private Future<NetServer> listen(HttpUrl url) {
+    private Future<ListenerSet.Open> open(HttpUrl url) {
         String refusal = tls.refusal(url);
         if (refusal != null) {
             return Future.failedFuture(new IllegalStateException("peer URL " + refusal));
@@ -208,11 +199,10 @@ public final class Peers implements PeerCalls {
                     url);
         }
         NetServer server = vertx.createNetServer(serverOptions()).connectHandler(socket -> accept(socket, url.tls()));
-        servers.put(url, server);
         Promise<NetServer> promise = Promise.promise();
         context.runOnContext(v -> server.listen(url.port(), url.host()).onComplete(promise));
-        return promise.future().recover(e -> {
-            servers.remove(url, server);
+        return promise.future().<ListenerSet.Open>map(listening -> listening::close).recover(e -> {
+            server.close();
             return Future.failedFuture(new IllegalStateException(
                     "cannot listen for peers at " + url + ": " + e.getMessage() + "; choose another --listen-peer-urls",
                     e));
@@ -583,8 +573,6 @@ public final class Peers implements PeerCalls {
         links.clear();
         accepted.forEach(Inbound::close);
         resolver.close();
-        return Future.join(servers.values().stream().map(NetServer::close).toList())
-                .otherwiseEmpty()
-                .mapEmpty();
+        return servers.close();
     }
 }

@@ -8,6 +8,7 @@ import dev.rollcall.storage.member.MemberTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Determines the URLs at which a member listens and is reachable. What the flags leave open follows from the member's
@@ -17,17 +18,14 @@ import java.util.Optional;
 public record MemberAddress(MemberConfig config, MemberTable members, long self, ReplacedAddresses movedAddresses) {
     private static final String ANY_ADDRESS = "0.0.0.0";
 
-    /**
-     * Checks the addresses of the host. Blocks, not thread-safe.
-     *
-     * @return whether a URL has changed
-     */
-    public boolean refresh() {
+    /** Checks the addresses of the host, and saves them. Blocks. */
+    void refresh() {
         List<HttpUrl> used = new ArrayList<>(storedPeerUrls());
         used.addAll(config.urls().listenPeers());
         used.addAll(config.urls().advertiseClients());
         used.addAll(config.urls().listenClients());
-        return movedAddresses.refresh(used, otherHosts());
+        movedAddresses.refresh(used.stream().map(HttpUrl::host).toList());
+        movedAddresses.save();
     }
 
     /** The hosts in the peer URLs of the other members, without loopback. */
@@ -40,7 +38,7 @@ public record MemberAddress(MemberConfig config, MemberTable members, long self,
                 .toList();
     }
 
-    private List<HttpUrl> storedPeerUrls() {
+    List<HttpUrl> storedPeerUrls() {
         MemberRow row = members.get(self);
         return row == null
                 ? config.bootstrap().initialAdvertisePeerUrls()
@@ -52,22 +50,19 @@ public record MemberAddress(MemberConfig config, MemberTable members, long self,
         return movedAddresses.current(storedPeerUrls());
     }
 
-    /**
-     * {@code --listen-peer-urls}; by default the addresses in the peer URLs, or all addresses if no interface has them.
-     */
-    public List<HttpUrl> listenPeerUrls() {
+    /** {@code --listen-peer-urls}; by default the addresses in these peer URLs, or all addresses if the host never had them. */
+    List<HttpUrl> listenPeerUrls(List<HttpUrl> peerUrls) {
         List<HttpUrl> given = config.urls().listenPeers();
-        if (!given.isEmpty()) {
-            return movedAddresses.current(given);
-        }
-        return peerUrls().stream()
-                .map(url -> isLocal(url.host()) ? url : url.withHost(ANY_ADDRESS))
+        Stream<HttpUrl> urls = given.isEmpty()
+                ? peerUrls.stream().map(url -> isLocal(url.host()) ? url : url.withHost(ANY_ADDRESS))
+                : given.stream();
+        return urls.flatMap(url -> movedAddresses.listenHosts(url.host()).stream().map(url::withHost))
                 .distinct()
                 .toList();
     }
 
-    private static boolean isLocal(String host) {
-        return HostAddress.isLoopback(host) || HostAddress.isAssigned(host);
+    boolean isLocal(String host) {
+        return HostAddress.isLoopback(host) || movedAddresses.isOwn(host);
     }
 
     /** {@code --advertise-client-urls}; by default the ports that listen at all addresses, at {@link #host}. */

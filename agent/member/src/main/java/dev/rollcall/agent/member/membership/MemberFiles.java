@@ -19,7 +19,6 @@ import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.apply.StateLimits;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.row.StateMeta;
-import dev.rollcall.storage.sqlite.AddressFile;
 import dev.rollcall.storage.sqlite.DataDirectory;
 import dev.rollcall.storage.sqlite.MemberIdentity;
 import dev.rollcall.storage.sqlite.SqliteLog;
@@ -56,7 +55,7 @@ public record MemberFiles(
      * @param recovery receives the progress
      * @throws StartException if the directory belongs to another member than the flags describe
      */
-    public static MemberFiles open(MemberConfig config, StartupProgress recovery) {
+    public static MemberFiles open(MemberConfig config, ReplacedAddresses addresses, StartupProgress recovery) {
         // Join before the directory is created: a refused member leaves no files.
         boolean joins = config.bootstrap().existing() && !DataDirectory.isUsed(config.dataDir());
         if (joins) {
@@ -87,7 +86,6 @@ public record MemberFiles(
                 state.bootstrap(firstMembers(config, log));
             }
             RecoveredLog recovered = log.recover(inFile);
-            ReplacedAddresses addresses = new ReplacedAddresses(new AddressFile(directory));
             MemberFiles files =
                     new MemberFiles(directory, log, new AtomicReference<>(file), identity, state, recovered, addresses);
             files.checkOwner(config);

@@ -3,6 +3,7 @@ package dev.rollcall.agent.member.membership;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.member.api.Proposer;
 import dev.rollcall.agent.member.api.ReadIndex;
+import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.agent.peer.Peers;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberUpdateRequest;
@@ -12,6 +13,8 @@ import dev.rollcall.storage.member.MemberRow;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +34,12 @@ public final class MemberPublisher {
     private final Peers peers;
     private final ReadIndex readIndex;
     private final Proposer proposer;
+    /** The peer URLs at the start. A {@code member update} changes the listeners only with a restart. */
+    private volatile List<HttpUrl> startUrls = List.of();
+    /** The replaced addresses when this member last connected to its peers. */
+    private volatile Map<String, String> dialedWith = Map.of();
+
+    private String lastListenError = "";
     private String lastError = "";
     private volatile boolean stopped;
 
@@ -41,6 +50,23 @@ public final class MemberPublisher {
         this.peers = peers;
         this.readIndex = readIndex;
         this.proposer = proposer;
+    }
+
+    /** Opens the peer port, before {@link #start}. Blocks while it checks the addresses of the host. */
+    public Future<Void> listen() {
+        startUrls = address.storedPeerUrls();
+        address.movedAddresses().refresh(startUrls.stream().map(HttpUrl::host).toList());
+        address.refresh();
+        dialedWith = address.movedAddresses().replacements();
+        for (HttpUrl url : startUrls) {
+            if (address.config().urls().listenPeers().isEmpty() && HostAddress.isExternal(url.host()) && !address.isLocal(url.host())) {
+                log.warn(
+                        "the peer port listens on all addresses, as behind NAT, because this host never had the address of"
+                                + " {}: set --listen-peer-urls to choose one",
+                        url);
+            }
+        }
+        return peers.listen(address.listenPeerUrls(startUrls));
     }
 
     public void start() {
@@ -68,10 +94,11 @@ public final class MemberPublisher {
         if (stopped) {
             return;
         }
-        vertx.executeBlocking(address::refresh)
-                .compose(changed -> changed ? reconnect() : Future.succeededFuture())
-                .onFailure(e -> log.warn("applying an address change of this host failed: {}", e.getMessage()))
+        vertx.executeBlocking(Executors.callable(address::refresh))
+                .compose(v -> peers.listen(address.listenPeerUrls(startUrls)))
+                .onComplete(v -> lastListenError = "", this::logListenError)
                 .onComplete(v -> {
+                    redialIfMoved();
                     if (isPublished() && !havePeerUrlsChanged()) {
                         checkLater();
                     } else {
@@ -80,15 +107,21 @@ public final class MemberPublisher {
                 });
     }
 
-    /**
-     * Listens at the new address and reconnects to all peers. Connections that use the lost address are dead, but
-     * neither side is notified.
-     */
-    private Future<Void> reconnect() {
-        // The wildcard address cannot be bound while the same port is open at a single address.
-        List<HttpUrl> urls =
-                address.listenPeerUrls().stream().filter(url -> !url.wildcard()).toList();
-        return peers.listen(urls).onComplete(v -> peers.redial());
+    private void logListenError(Throwable cause) {
+        String error = String.valueOf(cause.getMessage());
+        if (!error.equals(lastListenError)) {
+            log.warn("applying an address change of this host failed, will retry: {}", error);
+        }
+        lastListenError = error;
+    }
+
+    /** Connections that use a lost address are dead, but neither side is notified. */
+    private void redialIfMoved() {
+        Map<String, String> replacements = address.movedAddresses().replacements();
+        if (!replacements.equals(dialedWith)) {
+            dialedWith = replacements;
+            peers.redial();
+        }
     }
 
     private boolean havePeerUrlsChanged() {

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.member.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HttpUrl;
@@ -11,13 +12,13 @@ import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.member.MemberTable;
 import dev.rollcall.storage.sqlite.AddressFile;
 import dev.rollcall.storage.sqlite.DataDirectory;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
+import java.util.Set;
 import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,18 +29,11 @@ class MemberAddressTest {
     @TempDir
     private Path directory;
 
-    private DataDirectory data;
-
-    @BeforeEach
-    void open() {
-        data = DataDirectory.open(directory);
-    }
-
     @Test
     void usesLoopbackForClusterOnOneHost() throws ConfigException {
         MemberAddress address = of("http://localhost:2380");
         assertEquals("localhost", address.host());
-        assertEquals(List.of(new HttpUrl("localhost", 2380)), address.listenPeerUrls());
+        assertEquals(List.of(new HttpUrl("localhost", 2380)), listenPeerUrls(address));
         assertEquals(List.of(new HttpUrl("localhost", 2379)), address.clientUrls());
     }
 
@@ -52,31 +46,36 @@ class MemberAddressTest {
 
     @Test
     void listensAtAllAddressesIfPeerUrlIsNotLocal() throws ConfigException {
-        assertEquals(List.of(new HttpUrl("0.0.0.0", 2380)), of(REMOTE_URL).listenPeerUrls());
-        assertEquals(List.of(new HttpUrl("0.0.0.0", 2380)), of("http://n1:2380").listenPeerUrls());
+        assertEquals(List.of(new HttpUrl("0.0.0.0", 2380)), listenPeerUrls(of(REMOTE_URL)));
+        assertEquals(List.of(new HttpUrl("0.0.0.0", 2380)), listenPeerUrls(of("http://n1:2380")));
         assertEquals(
                 List.of(new HttpUrl("127.0.0.1", 2381)),
-                of("http://127.0.0.1:2381").listenPeerUrls());
+                listenPeerUrls(of("http://127.0.0.1:2381")));
     }
 
     @Test
     void flagsTakePrecedence() throws ConfigException {
         MemberAddress address = of("http://127.0.0.1:1", "http://0.0.0.0:2", "http://front:3", REMOTE_URL);
-        assertEquals(List.of(new HttpUrl("127.0.0.1", 1)), address.listenPeerUrls());
+        assertEquals(List.of(new HttpUrl("127.0.0.1", 1)), listenPeerUrls(address));
         assertEquals(List.of(new HttpUrl("front", 3)), address.clientUrls());
     }
 
     @Test
-    void replacesLostAddressInAllUrls() throws ConfigException {
-        new AddressFile(data).write(Map.of("203.0.113.7", "none0"));
-        String next = HostAddress.ofDefaultRoute().orElse("203.0.113.7");
+    void keepsLostAddressWhoseInterfaceIsGone() throws Exception {
+        Files.writeString(directory.resolve("addresses"), "203.0.113.7 none0\n");
         MemberAddress address = of("", "http://localhost:2379", "http://203.0.113.7:3,http://front:4", REMOTE_URL);
-        assertEquals("203.0.113.7", address.host());
-
         address.refresh();
-        assertEquals(next, address.host());
-        assertEquals(List.of(new HttpUrl(next, 2380)), address.peerUrls());
-        assertEquals(List.of(new HttpUrl(next, 3), new HttpUrl("front", 4)), address.clientUrls());
+        assertEquals("203.0.113.7", address.host());
+        assertEquals(List.of(HttpUrl.of(REMOTE_URL)), address.peerUrls());
+        assertEquals(List.of(new HttpUrl("203.0.113.7", 3), new HttpUrl("front", 4)), address.clientUrls());
+        assertTrue(address.peerUrls().containsAll(listenPeerUrls(address)));
+    }
+
+    @Test
+    void remembersAddressesAfterRemovalOfMember() throws Exception {
+        Files.writeString(directory.resolve("addresses"), "203.0.113.7 none0\n");
+        DataDirectory.setAside(directory);
+        assertTrue(new ReplacedAddresses(directory).isOwn("203.0.113.7"));
     }
 
     @Test
@@ -85,7 +84,7 @@ class MemberAddressTest {
         address.refresh();
         address.refresh();
         assertEquals("203.0.113.7", address.host());
-        assertEquals(Map.of(), new AddressFile(data).read());
+        assertEquals(Map.of(), new AddressFile(directory).read());
     }
 
     @Test
@@ -93,12 +92,11 @@ class MemberAddressTest {
         Optional<String> own = HostAddress.primary();
         Assumptions.assumeTrue(own.isPresent(), "this host has no address but loopback: connect it to a network");
         of(new HttpUrl(own.get(), 2380).toString()).refresh();
-        assertEquals(Map.of(own.get(), HostAddress.interfaceOf(own.get()).orElseThrow()), new AddressFile(data).read());
+        assertEquals(Set.of(own.get()), new AddressFile(directory).read().keySet());
     }
 
-    @AfterEach
-    void close() {
-        data.close();
+    private static List<HttpUrl> listenPeerUrls(MemberAddress address) {
+        return address.listenPeerUrls(address.storedPeerUrls());
     }
 
     private MemberAddress of(String peerUrl) throws ConfigException {
@@ -118,6 +116,6 @@ class MemberAddressTest {
                         TestConfigs.urls("http://localhost:2380"), Map.of(), false, "etcd-cluster", false));
         MemberTable members = new MemberTable();
         members.put(new MemberRow(1, "box", MemberRole.VOTER, List.of(peerUrl), List.of()));
-        return new MemberAddress(config, members, 1, new ReplacedAddresses(new AddressFile(data)));
+        return new MemberAddress(config, members, 1, new ReplacedAddresses(directory));
     }
 }
