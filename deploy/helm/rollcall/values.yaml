@@ -1,4 +1,4 @@
-# Number of voters, 3 or 5. Do not change it after the first start: docs/membership.md describes how to add a member.
+# Number of voters, 3 or 5. An upgrade may raise it, as docs/kubernetes.md describes. Lowering it removes no member.
 # With 0, a chart that depends on this one gets only the templates of the agent.
 voters: 3
 

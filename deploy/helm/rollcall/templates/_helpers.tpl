@@ -43,6 +43,19 @@ the defaults of values that the earlier chart lacked, which is why the templates
 {{- end -}}
 {{- end }}
 
+{{/*
+Not empty if this upgrade or an earlier one has added voters. These must not found a cluster, however long the others are down.
+*/}}
+{{- define "rollcall.hasGrown" -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "rollcall.name" .) }}
+{{- range dig "spec" "template" "spec" "containers" list $installed }}
+{{- range .env }}
+{{- if and (eq .name "ROLLCALL_INITIAL_CLUSTER") (lt (len (splitList "," (toString .value))) (int $.Values.voters)) }}true{{ end }}
+{{- if and (eq .name "ROLLCALL_INITIAL_CLUSTER_STATE") (eq (toString .value) "existing") }}true{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "rollcall.scheme" }}{{ ternary "https" "http" (ne .Values.certificates "") }}{{ end }}
 
 {{/* The nodes on which the voters, the sync and the Job may run, each field on a new line. */}}

@@ -19,6 +19,9 @@
 {{- if hasKey $environment $name }}{{ fail (printf "environment.%s is also set by dns or backups: remove it" $name) }}{{ end }}
 {{- $_ := set $environment $name $value }}
 {{- end }}
+{{- if and (include "rollcall.hasGrown" .) (not (hasKey $environment "ROLLCALL_INITIAL_CLUSTER_STATE")) }}
+{{- $_ := set $environment "ROLLCALL_INITIAL_CLUSTER_STATE" "existing" }}
+{{- end }}
 {{- $auth := .Values.auth | default dict -}}
 apiVersion: apps/v1
 kind: StatefulSet

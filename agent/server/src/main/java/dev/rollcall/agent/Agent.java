@@ -27,6 +27,7 @@ import dev.rollcall.agent.log.MonitorRoute;
 import dev.rollcall.agent.log.ProcessLog;
 import dev.rollcall.agent.member.api.MemberRemovedException;
 import dev.rollcall.agent.member.api.StartException;
+import dev.rollcall.agent.member.membership.FirstStart;
 import dev.rollcall.agent.member.membership.LostDisk;
 import dev.rollcall.agent.member.membership.ReplacedAddresses;
 import dev.rollcall.agent.member.membership.StartupProgress;
@@ -83,7 +84,7 @@ public final class Agent {
     private static final long ADDRESS_CHECK_MS = 1_000;
 
     private final AgentConfig config;
-    /** Whether the flags make this agent a voter. After the loss of its disk, its role is another one. */
+    /** Whether the cluster expects the vote of this agent. After the loss of its disk, its role is another one. */
     private final boolean configuredVoter;
     /**
      * Number of event loops. One processor is left for the other threads: with a loop on each processor, a put needs
@@ -245,9 +246,9 @@ public final class Agent {
                 DataDirectory.check(config.storage().dataDir()); // before this agent joins a cluster
             }
             AgentConfig complete = ClusterDiscovery.complete(config);
-            List<String> rejoin = LostDisk.check(complete.member());
-            Agent agent =
-                    new Agent(rejoin.isEmpty() ? complete : complete.joining(rejoin), role == ConfiguredRole.VOTER);
+            Agent agent = FirstStart.await(complete.member()) instanceof FirstStart.Join join
+                    ? new Agent(complete.joining(join.endpoints()), join.voteMissing())
+                    : new Agent(complete, role == ConfiguredRole.VOTER);
             // Before the start, which can take minutes for a large store.
             Runtime.getRuntime().addShutdownHook(new Thread(() -> agent.shutDown(failed.get()), "stop"));
             reloader.complete(agent.reloader);

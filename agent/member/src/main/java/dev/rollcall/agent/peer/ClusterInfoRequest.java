@@ -30,6 +30,15 @@ public final class ClusterInfoRequest {
 
     private record Response(FrameType type, Buffer payload) {}
 
+    /** A member runs at the URL, but does not describe its cluster. */
+    public static final class RefusedException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        public RefusedException(String reason, @Nullable Throwable cause) {
+            super("refused: " + reason, cause);
+        }
+    }
+
     private ClusterInfoRequest() {}
 
     /**
@@ -57,14 +66,9 @@ public final class ClusterInfoRequest {
         try (Socket plain = new Socket()) {
             plain.connect(new InetSocketAddress(address, url.port()), CONNECT_TIMEOUT_MS);
             plain.setSoTimeout(RESPONSE_TIMEOUT_MS);
-            Socket socket = tls.connected(plain, url);
-            byte[] payload = Buffer.buffer().appendInt(MAGIC).getBytes();
-            Buffer request = Frames.of(FrameType.CLUSTER_INFO_REQUEST, payload);
-            socket.getOutputStream().write(request.getBytes());
-            Response response = read(socket.getInputStream());
+            Response response = exchange(tls.connected(plain, url), url);
             if (response.type() == FrameType.REFUSED) {
-                throw new IOException(
-                        "refused: " + Refusal.decode(response.payload()).why());
+                throw new RefusedException(Refusal.decode(response.payload()).why(), null);
             }
             if (response.type() != FrameType.CLUSTER_INFO) {
                 throw new IOException("unexpected response of type " + response.type());
@@ -72,6 +76,17 @@ public final class ClusterInfoRequest {
             return ClusterInfo.decode(response.payload());
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private static Response exchange(Socket socket, HttpUrl url) throws IOException {
+        byte[] payload = Buffer.buffer().appendInt(MAGIC).getBytes();
+        try {
+            socket.getOutputStream().write(Frames.of(FrameType.CLUSTER_INFO_REQUEST, payload).getBytes());
+            return read(socket.getInputStream());
+        } catch (IOException e) {
+            // A member closes the connection if it rejects the certificate. Without TLS, so does a proxy whose member is down.
+            throw url.tls() ? new RefusedException("no response after the TLS handshake: " + e.getMessage(), e) : e;
         }
     }
 

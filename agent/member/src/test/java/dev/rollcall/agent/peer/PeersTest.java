@@ -270,6 +270,15 @@ class PeersTest {
         assertThrows(IOException.class, () -> ClusterInfoRequest.send(url(1), PLAIN));
     }
 
+    @Test
+    void memberThatRejectsACertificateCountsAsRunning() throws Exception {
+        encrypt(1, certificates("ca"), LOCAL, LOCAL);
+        encrypt(2, certificates("ca"), LOCAL, List.of("10.9.9.9"));
+        member(1);
+        PeerTls rejected = Objects.requireNonNull(tls.get(2L));
+        assertThrows(ClusterInfoRequest.RefusedException.class, () -> ClusterInfoRequest.send(url(1), rejected));
+    }
+
     /** All members have certificates, but only the URL of member 1 has been changed to https yet. */
     @Test
     void membersChangeToEncryptionOneAfterTheOther() throws Exception {

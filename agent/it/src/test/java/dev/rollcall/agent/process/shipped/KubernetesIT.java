@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the voters of the Helm chart with TLS, with the variables and the probe of its manifest and the names of Kubernetes. */
 @LongTest(seconds = 60)
 class KubernetesIT {
+    private static final int VOTERS = 3;
     private static final Path MANIFEST = Path.of("../../deploy/kubernetes/rollcall.yaml");
     private static final Pattern VARIABLE = Pattern.compile("name: (ROLLCALL_\\w+),?\\s+value: \"?([^\\s\"]+)");
     private static final Pattern PROBE = Pattern.compile("readinessProbe: \\{ httpGet: \\{ path: (\\S+),");
@@ -47,7 +48,7 @@ class KubernetesIT {
         manifest = Files.readString(MANIFEST);
         // Without the cluster domain, in which the reverse names end.
         rollcall(0, "certs", "init", "--hosts=*.rollcall-peers.default.svc", "--directory=" + file("certs"));
-        for (int pod = 0; pod < PodNetwork.PODS; pod++) {
+        for (int pod = 0; pod < VOTERS; pod++) {
             pods.add(new AgentProcess("pod" + pod, directory, List.of()).under(in(pod, List.of()), variables(pod)));
         }
         startAll();
@@ -84,7 +85,7 @@ class KubernetesIT {
 
     private void startAll() {
         pods.forEach(AgentProcess::start);
-        for (int pod = 0; pod < PodNetwork.PODS; pod++) {
+        for (int pod = 0; pod < VOTERS; pod++) {
             awaitReady(pod);
         }
     }
@@ -146,7 +147,7 @@ class KubernetesIT {
         call(1, "PUT", "/v1/agent/service/maintenance/orders?enable=true&reason=repair", "");
         long lost = revision(call(0, "POST", "/v3/kv/put", "{\"key\":\"aw==\"}"));
         pods.forEach(AgentProcess::kill);
-        for (int pod = 0; pod < PodNetwork.PODS; pod++) {
+        for (int pod = 0; pod < VOTERS; pod++) {
             rollcall(
                     pod,
                     "snapshot",

@@ -8,11 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Three pods of the StatefulSet {@code rollcall}, each with a network namespace and an address of its own, and a name server
+ * Five pods of the StatefulSet {@code rollcall}, each with a network namespace and an address of its own, and a name server
  * with the records of Kubernetes. Needs no root.
  */
 final class PodNetwork implements AutoCloseable {
-    static final int PODS = 3;
+    private static final int PODS = 5;
 
     private static final String SETUP = """
             set -e
@@ -21,7 +21,7 @@ final class PodNetwork implements AutoCloseable {
             ip link add pods type bridge
             ip addr add 10.9.2.1/24 dev pods
             ip link set pods up
-            for i in 0 1 2; do
+            for i in 0 1 2 3 4; do
                 touch "$0/pod$i"
                 unshare --net="$0/pod$i" true
                 nsenter --net="$0/pod$i" sh -ec "ip link add eth0 type veth peer name pod$i netns $$

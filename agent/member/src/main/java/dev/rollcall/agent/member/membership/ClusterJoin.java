@@ -139,7 +139,7 @@ final class ClusterJoin {
                 .orElse(null);
     }
 
-    private static String describe(List<MemberRow> members) {
+    static String describe(List<MemberRow> members) {
         List<String> all = new ArrayList<>();
         members.forEach(row -> all.add((row.started() ? row.name() : "(not started)") + "=" + row.peerUrls()));
         return String.join(", ", all);

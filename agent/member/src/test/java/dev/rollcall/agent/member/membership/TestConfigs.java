@@ -13,6 +13,10 @@ final class TestConfigs {
     private TestConfigs() {}
 
     static MemberConfig of(String name, Path directory, MemberConfig.Urls urls, MemberConfig.Bootstrap bootstrap) {
+        return of(name, directory, urls, bootstrap, 0);
+    }
+
+    static MemberConfig of(String name, Path directory, MemberConfig.Urls urls, MemberConfig.Bootstrap bootstrap, int voters) {
         return new MemberConfig(
                 name,
                 false,
@@ -22,7 +26,7 @@ final class TestConfigs {
                 false,
                 bootstrap,
                 true,
-                new MemberConfig.Voters(0, Duration.ZERO),
+                new MemberConfig.Voters(voters, Duration.ZERO),
                 new MemberConfig.Timing(100, 1_000),
                 new MemberConfig.Snapshots(10_000, 5_000, Long.MAX_VALUE),
                 new MemberConfig.Limits(1 << 20, 1, Long.MAX_VALUE, Duration.ofSeconds(7)));

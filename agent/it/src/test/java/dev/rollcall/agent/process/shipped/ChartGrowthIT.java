@@ -1,0 +1,131 @@
+package dev.rollcall.agent.process.shipped;
+
+import static dev.rollcall.agent.process.shipped.PodContainer.at;
+import static dev.rollcall.agent.process.shipped.PodContainer.objects;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.ControlPlane;
+import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.registry.fixture.Await;
+import io.vertx.core.json.JsonObject;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Adds voters to the Helm chart with the manual's command, and runs the stored pods with TLS in the order of a rolling update. */
+@LongTest(seconds = 90)
+class ChartGrowthIT {
+    private final Path directory;
+    private final PodNetwork network;
+    private final List<AgentProcess> pods;
+
+    ChartGrowthIT(@TempDir Path directory) throws Exception {
+        List.of("helm", "curl").forEach(Program::assume);
+        this.directory = directory;
+        this.network = new PodNetwork(directory);
+        this.pods = IntStream.range(0, 5).mapToObj(pod -> new AgentProcess("pod" + pod, directory, List.of())).toList();
+    }
+
+    @AfterEach
+    void close() {
+        pods.forEach(AgentProcess::close);
+        network.close();
+    }
+
+    @Test
+    void growsFromOneToThreeToFiveVoters() throws Exception {
+        JsonObject one;
+        JsonObject three;
+        JsonObject five;
+        try (ControlPlane kubernetes = new ControlPlane(directory)) {
+            kubernetes.install("rollcall", JsonObject.of("voters", 1, "certificates", "rollcall"));
+            one = upgrade(kubernetes, 1);
+            three = upgrade(kubernetes, 3);
+            assertEquals(three, upgrade(kubernetes, 3), "a later upgrade restarts no pod");
+            five = upgrade(kubernetes, 5);
+        }
+        assertFalse(one.encode().contains("existing"), one::encode);
+        AgentProcess.command(AgentProcess.currentJar(), "certs", "init", "--hosts=*.rollcall-peers.default.svc", "--directory=" + file("certs"));
+        start(0, one);
+        awaitReady(0);
+        post(0, "/v3/kv/put", "{\"key\":\"aw==\",\"value\":\"c2F2ZWQ=\"}");
+
+        // The only voter is down when the new pods start, and returns as it was.
+        pods.get(0).kill();
+        start(1, three);
+        start(2, three);
+        for (AgentProcess added : pods.subList(1, 3)) {
+            Await.until(added + " waits", () -> added.log().contains("waits for a member of its cluster"));
+        }
+        start(0, one);
+        rollOut(1, 3, three);
+
+        start(3, five);
+        start(4, five);
+        rollOut(3, 5, five);
+    }
+
+    /** Returns the spec of the pods. */
+    private static JsonObject upgrade(ControlPlane kubernetes, int voters) throws Exception {
+        String command = Shipped.snippet("docs/kubernetes.md", "helm upgrade").strip();
+        kubernetes.helm(Stream.of(command.replace("voters=3", "voters=" + voters).split(" ", -1))
+                .skip(1)
+                .map(word -> word.replace("deploy/", Shipped.ROOT + "/deploy/"))
+                .toArray(String[]::new));
+        JsonObject set = kubernetes.get("/apis/apps/v1/namespaces/default/statefulsets/rollcall");
+        return (JsonObject) at(set, "/spec/template/spec");
+    }
+
+    /** Kubernetes replaces a pod when all pods with a higher number are ready. */
+    private void rollOut(int from, int to, JsonObject spec) throws Exception {
+        for (int pod = to - 1; pod >= 0; pod--) {
+            if (pod < from) {
+                assertEquals(0, pods.get(pod).terminate());
+                start(pod, spec);
+            }
+            awaitReady(pod);
+            awaitKey(pod);
+        }
+        Await.until("there are " + to + " voters", 120, () -> {
+            String list = post(0, "/v3/cluster/member/list", "{\"linearizable\":true}");
+            return objects(new JsonObject(list), "members").size() == to && !list.contains("isLearner");
+        });
+        IntStream.range(0, to).forEach(this::awaitKey);
+    }
+
+    private void start(int pod, JsonObject spec) {
+        JsonObject metadata = JsonObject.of("name", "rollcall-" + pod, "namespace", "default");
+        var variables = new PodContainer(JsonObject.of("metadata", metadata, "spec", spec), "/containers/0").variables;
+        variables.putAll(Map.of("ROLLCALL_DATA_DIR", file("data" + pod), "ROLLCALL_CERTS_DIR", file("certs")));
+        pods.get(pod).under(network.in(pod, List.of()), variables).start();
+    }
+
+    private void awaitReady(int pod) {
+        List<String> curl = List.of("curl", "-fsS", "-m5", "--retry-all-errors", "--retry", "5", "--retry-delay", "1", "localhost:2381/readyz");
+        Await.until("pod " + pod + " is ready", 90, () -> Program.run(0, network.in(pod, curl)).endsWith("ok\n"));
+    }
+
+    private void awaitKey(int pod) {
+        Await.until("pod " + pod + " serves the first store", () -> post(pod, "/v3/kv/range", "{\"key\":\"aw==\"}").contains("c2F2ZWQ="));
+    }
+
+    private String post(int pod, String path, String body) throws Exception {
+        List<String> curl = new ArrayList<>(List.of("curl", "-fsS", "-m20", "-d", body));
+        curl.addAll(List.of("--cacert", file("certs/ca.crt"), "https://localhost:2379" + path));
+        curl.addAll(List.of("--cert", file("certs/client-root.crt"), "--key", file("certs/client-root.key")));
+        return Program.run(0, network.in(pod, curl));
+    }
+
+    private String file(String name) {
+        return directory.resolve(name).toString();
+    }
+}
