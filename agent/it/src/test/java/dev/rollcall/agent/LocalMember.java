@@ -32,7 +32,13 @@ final class LocalMember implements AutoCloseable {
         AgentConfig config = ConfigLoader.load(flags.toArray(String[]::new), Map.of());
         Metrics metrics = new Metrics();
         GrpcMetrics calls = new GrpcMetrics(metrics);
-        role = new VoterRole(vertx, config, new ReplacedAddresses(config.storage().dataDir()), metrics, reason -> {}, new StartupProgress());
+        role = new VoterRole(
+                vertx,
+                config,
+                new ReplacedAddresses(config.storage().dataDir()),
+                metrics,
+                reason -> {},
+                new StartupProgress());
         Await.value(role.start());
         Await.until(
                 "the member list contains the name and URLs",

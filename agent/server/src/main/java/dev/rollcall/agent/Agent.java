@@ -181,20 +181,25 @@ public final class Agent {
                         config.cluster().bootstrap().initialAdvertisePeerUrls())
                 .flatMap(List::stream)
                 .map(HttpUrl::host);
-        return Stream.concat(ofUrls, config.discovery().dns().listen().stream().map(HostPort::host)).toList();
+        return Stream.concat(ofUrls, config.discovery().dns().listen().stream().map(HostPort::host))
+                .toList();
     }
 
     /** @param lastError the failure of the previous check, which is not logged again */
     private void followAddresses(String lastError) {
-        vertx.timer(ADDRESS_CHECK_MS).onSuccess(due -> vertx.executeBlocking(Executors.callable(() -> addresses.refresh(List.of())))
-                .compose(v -> Future.join(ports.update(), dns.follow(addresses::listenHosts, addresses::current)))
-                .onComplete(done -> {
-                    String error = done.succeeded() ? "" : String.valueOf(done.cause().getMessage());
-                    if (done.failed() && !error.equals(lastError)) {
-                        log.warn("applying an address change of this host failed, will retry: {}", error);
-                    }
-                    followAddresses(error);
-                }));
+        vertx.timer(ADDRESS_CHECK_MS)
+                .onSuccess(due -> vertx.executeBlocking(Executors.callable(() -> addresses.refresh(List.of())))
+                        .compose(v ->
+                                Future.join(ports.update(), dns.follow(addresses::listenHosts, addresses::current)))
+                        .onComplete(done -> {
+                            String error = done.succeeded()
+                                    ? ""
+                                    : String.valueOf(done.cause().getMessage());
+                            if (done.failed() && !error.equals(lastError)) {
+                                log.warn("applying an address change of this host failed, will retry: {}", error);
+                            }
+                            followAddresses(error);
+                        }));
     }
 
     private static void refuseHttp(HttpServerRequest request) {

@@ -254,7 +254,8 @@ final class AutoRole implements AgentRole {
 
     private void start(AgentConfig ofMember) throws InterruptedException, ExecutionException, TimeoutException {
         removed = null;
-        VoterRole starting = new VoterRole(vertx, ofMember, addresses, metrics, reason -> removed = reason, new StartupProgress());
+        VoterRole starting =
+                new VoterRole(vertx, ofMember, addresses, metrics, reason -> removed = reason, new StartupProgress());
         ownIds.add(starting.member().info().memberId());
         try {
             await(starting.start());

@@ -145,13 +145,15 @@ final class ClientPorts {
     }
 
     private Future<ListenerSet.Open> listen(Listener at) {
-        var server = new GrpcServer.Config(at.addresses(), loops, config.limits().connection(), at.tls());
+        var server =
+                new GrpcServer.Config(at.addresses(), loops, config.limits().connection(), at.tls());
         String encryption = at.tls() == null ? "" : " with TLS";
         return GrpcServer.listen(vertx, server, connections, at.gate(), at.http())
                 .onSuccess(v -> log.info("listening on {}{} ({})", at.addresses(), encryption, at.flag()))
                 .<ListenerSet.Open>map(listening -> listening::close)
                 .recover(e -> Future.failedFuture(new StartException(
-                        "cannot listen on " + at.addresses() + ": " + e.getMessage() + "; choose another " + at.flag(), e)));
+                        "cannot listen on " + at.addresses() + ": " + e.getMessage() + "; choose another " + at.flag(),
+                        e)));
     }
 
     /** Closes the listeners and all their connections. */

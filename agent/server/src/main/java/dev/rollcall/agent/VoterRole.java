@@ -66,12 +66,22 @@ final class VoterRole implements AgentRole {
      * @param recovery receives the progress
      */
     VoterRole(
-            Vertx vertx, AgentConfig config, ReplacedAddresses addresses, Metrics metrics, Consumer<String> exitRemoved, StartupProgress recovery) {
+            Vertx vertx,
+            AgentConfig config,
+            ReplacedAddresses addresses,
+            Metrics metrics,
+            Consumer<String> exitRemoved,
+            StartupProgress recovery) {
         requireHeapFor(config.limits().maxRequestBytes());
         this.vertx = vertx;
         this.config = config;
         this.member = new Member(
-                vertx, config.member(), addresses, Fatal.halt(() -> ProcessLog.halt(1)), events(metrics, exitRemoved), recovery);
+                vertx,
+                config.member(),
+                addresses,
+                Fatal.halt(() -> ProcessLog.halt(1)),
+                events(metrics, exitRemoved),
+                recovery);
         this.backend = new MemberBackend(
                 vertx,
                 new MemberComponents(

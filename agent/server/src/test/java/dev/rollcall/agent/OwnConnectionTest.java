@@ -84,7 +84,12 @@ class OwnConnectionTest {
         AgentConfig config =
                 ConfigLoader.load(new String[] {"--role=" + name, join, "--data-dir=" + directory}, Map.of());
         AgentRole role = name.equals("auto")
-                ? new AutoRole(server.vertx(), config, new ReplacedAddresses(config.storage().dataDir()), new Metrics(), false)
+                ? new AutoRole(
+                        server.vertx(),
+                        config,
+                        new ReplacedAddresses(config.storage().dataDir()),
+                        new Metrics(),
+                        false)
                 : ClientRole.of(server.vertx(), config);
         server.closeLater(() -> {
             role.stop();

@@ -35,7 +35,10 @@ public final class AddressFile {
      * @param others the other addresses of the interface when this one was first seen; null in files from before 0.4.0
      * @param successor the address of the interface that has replaced this one, if any
      */
-    public record Assignment(String interfaceName, @Nullable List<String> others, @Nullable String successor) {}
+    public record Assignment(
+            String interfaceName,
+            @Nullable List<String> others,
+            @Nullable String successor) {}
 
     /** The file in a data directory. Read only, unless this process has locked the directory. */
     public AddressFile(Path directory) {

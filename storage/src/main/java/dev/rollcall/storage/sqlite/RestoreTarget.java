@@ -19,8 +19,8 @@ final class RestoreTarget implements AutoCloseable {
     static final String STAGING = "restoring";
 
     /** What may be in a directory without a store: the saved services of the agent, and files without data. */
-    private static final Pattern KEPT =
-            Pattern.compile("services\\.json.*|lost\\+found|LOCK|addresses|native|ballast|removed|replaced-\\d+|" + STAGING);
+    private static final Pattern KEPT = Pattern.compile(
+            "services\\.json.*|lost\\+found|LOCK|addresses|native|ballast|removed|replaced-\\d+|" + STAGING);
 
     private final Path path;
     private final Path staging;

@@ -139,7 +139,9 @@ public final class HostAddress {
         Map<String, List<String>> interfaces = new TreeMap<>();
         for (NetworkInterface each : NetworkInterface.networkInterfaces().toList()) {
             Stream<String> addresses = each.inetAddresses().map(NetUtil::toAddressString);
-            interfaces.put(each.getName(), addresses.filter(HostAddress::isExternal).sorted().toList());
+            interfaces.put(
+                    each.getName(),
+                    addresses.filter(HostAddress::isExternal).sorted().toList());
         }
         return interfaces;
     }

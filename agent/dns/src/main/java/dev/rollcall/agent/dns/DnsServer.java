@@ -150,7 +150,8 @@ public final class DnsServer {
             zone.setServerAddresses(ownAddresses.stream().map(current).toList());
         }
         return listeners.update(config.listen().stream()
-                .flatMap(given -> listenHosts.apply(given.host()).stream().map(host -> new HostPort(host, given.port())))
+                .flatMap(
+                        given -> listenHosts.apply(given.host()).stream().map(host -> new HostPort(host, given.port())))
                 .toList());
     }
 
@@ -166,8 +167,12 @@ public final class DnsServer {
         return completion(tcp)
                 .compose(v -> {
                     ChannelFuture udp = bindUdp(address);
-                    ListenerSet.Open both = () -> Future.join(completion(tcp.channel().close()), completion(udp.channel().close()));
-                    return completion(udp).onFailure(e -> completion(tcp.channel().close())).map(both);
+                    ListenerSet.Open both = () -> Future.join(
+                            completion(tcp.channel().close()),
+                            completion(udp.channel().close()));
+                    return completion(udp)
+                            .onFailure(e -> completion(tcp.channel().close()))
+                            .map(both);
                 })
                 .onSuccess(v -> LOG.info("serving DNS on {} over UDP and TCP (--dns-listen)", listen))
                 .recover(e -> Future.failedFuture(

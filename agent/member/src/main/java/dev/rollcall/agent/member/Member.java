@@ -118,7 +118,13 @@ public final class Member {
      * @param recovery receives the progress of this constructor and of {@link #start}
      * @throws RuntimeException if the directory cannot be used, with a one-line message for the operator
      */
-    public Member(Vertx vertx, MemberConfig config, ReplacedAddresses addresses, Fatal fatal, MemberEvents events, StartupProgress recovery) {
+    public Member(
+            Vertx vertx,
+            MemberConfig config,
+            ReplacedAddresses addresses,
+            Fatal fatal,
+            MemberEvents events,
+            StartupProgress recovery) {
         this.vertx = vertx;
         this.config = config;
         this.heap = HEAP.withRequestBytes(config.limits().maxRequestBytes());

@@ -82,10 +82,12 @@ public final class ClusterInfoRequest {
     private static Response exchange(Socket socket, HttpUrl url) throws IOException {
         byte[] payload = Buffer.buffer().appendInt(MAGIC).getBytes();
         try {
-            socket.getOutputStream().write(Frames.of(FrameType.CLUSTER_INFO_REQUEST, payload).getBytes());
+            socket.getOutputStream()
+                    .write(Frames.of(FrameType.CLUSTER_INFO_REQUEST, payload).getBytes());
             return read(socket.getInputStream());
         } catch (IOException e) {
-            // A member closes the connection if it rejects the certificate. Without TLS, so does a proxy whose member is down.
+            // A member closes the connection if it rejects the certificate. Without TLS, so does a proxy whose member
+            // is down.
             throw url.tls() ? new RefusedException("no response after the TLS handshake: " + e.getMessage(), e) : e;
         }
     }

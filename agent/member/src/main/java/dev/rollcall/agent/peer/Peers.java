@@ -169,7 +169,9 @@ public final class Peers implements PeerCalls {
         // A port that is open at all addresses cannot be bound again.
         Map<Integer, HttpUrl> wildcards = new HashMap<>();
         urls.stream().filter(HttpUrl::wildcard).forEach(url -> wildcards.putIfAbsent(url.port(), url));
-        return servers.update(urls.stream().map(url -> wildcards.getOrDefault(url.port(), url)).toList());
+        return servers.update(urls.stream()
+                .map(url -> wildcards.getOrDefault(url.port(), url))
+                .toList());
     }
 
     /**
@@ -201,12 +203,15 @@ public final class Peers implements PeerCalls {
         NetServer server = vertx.createNetServer(serverOptions()).connectHandler(socket -> accept(socket, url.tls()));
         Promise<NetServer> promise = Promise.promise();
         context.runOnContext(v -> server.listen(url.port(), url.host()).onComplete(promise));
-        return promise.future().<ListenerSet.Open>map(listening -> listening::close).recover(e -> {
-            server.close();
-            return Future.failedFuture(new IllegalStateException(
-                    "cannot listen for peers at " + url + ": " + e.getMessage() + "; choose another --listen-peer-urls",
-                    e));
-        });
+        return promise.future()
+                .<ListenerSet.Open>map(listening -> listening::close)
+                .recover(e -> {
+                    server.close();
+                    return Future.failedFuture(new IllegalStateException(
+                            "cannot listen for peers at " + url + ": " + e.getMessage()
+                                    + "; choose another --listen-peer-urls",
+                            e));
+                });
     }
 
     /** Closes all connections that this member has opened, and connects again at once. Any thread. */

@@ -28,7 +28,10 @@ class SecondClusterIT {
             added.flags = List.of("--voters=3");
             added.start("new", all);
             added.awaitLog("for n1, which may have a cluster already");
+            added.process.signal("STOP"); // so that a slow restart cannot outlast its wait
             old.start("new", all);
+            cluster.awaitServing(old);
+            added.process.signal("CONT");
             added.awaitLog("ready to serve client requests");
             assertEquals(cluster.list(old, true), cluster.list(added, true));
         }

@@ -32,7 +32,9 @@ class ChartGrowthIT {
         List.of("helm", "curl").forEach(Program::assume);
         this.directory = directory;
         this.network = new PodNetwork(directory);
-        this.pods = IntStream.range(0, 5).mapToObj(pod -> new AgentProcess("pod" + pod, directory, List.of())).toList();
+        this.pods = IntStream.range(0, 5)
+                .mapToObj(pod -> new AgentProcess("pod" + pod, directory, List.of()))
+                .toList();
     }
 
     @AfterEach
@@ -54,7 +56,12 @@ class ChartGrowthIT {
             five = upgrade(kubernetes, 5);
         }
         assertFalse(one.encode().contains("existing"), one::encode);
-        AgentProcess.command(AgentProcess.currentJar(), "certs", "init", "--hosts=*.rollcall-peers.default.svc", "--directory=" + file("certs"));
+        AgentProcess.command(
+                AgentProcess.currentJar(),
+                "certs",
+                "init",
+                "--hosts=*.rollcall-peers.default.svc",
+                "--directory=" + file("certs"));
         start(0, one);
         awaitReady(0);
         post(0, "/v3/kv/put", "{\"key\":\"aw==\",\"value\":\"c2F2ZWQ=\"}");
@@ -77,10 +84,11 @@ class ChartGrowthIT {
     /** Returns the spec of the pods. */
     private static JsonObject upgrade(ControlPlane kubernetes, int voters) throws Exception {
         String command = Shipped.snippet("docs/kubernetes.md", "helm upgrade").strip();
-        kubernetes.helm(Stream.of(command.replace("voters=3", "voters=" + voters).split(" ", -1))
-                .skip(1)
-                .map(word -> word.replace("deploy/", Shipped.ROOT + "/deploy/"))
-                .toArray(String[]::new));
+        kubernetes.helm(
+                Stream.of(command.replace("voters=3", "voters=" + voters).split(" ", -1))
+                        .skip(1)
+                        .map(word -> word.replace("deploy/", Shipped.ROOT + "/deploy/"))
+                        .toArray(String[]::new));
         JsonObject set = kubernetes.get("/apis/apps/v1/namespaces/default/statefulsets/rollcall");
         return (JsonObject) at(set, "/spec/template/spec");
     }
@@ -110,12 +118,26 @@ class ChartGrowthIT {
     }
 
     private void awaitReady(int pod) {
-        List<String> curl = List.of("curl", "-fsS", "-m5", "--retry-all-errors", "--retry", "5", "--retry-delay", "1", "localhost:2381/readyz");
-        Await.until("pod " + pod + " is ready", 90, () -> Program.run(0, network.in(pod, curl)).endsWith("ok\n"));
+        List<String> curl = List.of(
+                "curl",
+                "-fsS",
+                "-m5",
+                "--retry-all-errors",
+                "--retry",
+                "5",
+                "--retry-delay",
+                "1",
+                "localhost:2381/readyz");
+        Await.until(
+                "pod " + pod + " is ready",
+                90,
+                () -> Program.run(0, network.in(pod, curl)).endsWith("ok\n"));
     }
 
     private void awaitKey(int pod) {
-        Await.until("pod " + pod + " serves the first store", () -> post(pod, "/v3/kv/range", "{\"key\":\"aw==\"}").contains("c2F2ZWQ="));
+        Await.until(
+                "pod " + pod + " serves the first store",
+                () -> post(pod, "/v3/kv/range", "{\"key\":\"aw==\"}").contains("c2F2ZWQ="));
     }
 
     private String post(int pod, String path, String body) throws Exception {

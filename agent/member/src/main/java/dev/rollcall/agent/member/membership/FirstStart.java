@@ -127,9 +127,12 @@ public final class FirstStart {
                 return join(meant, true);
             }
             if (meant.clusterId() != ownId && !(existing && hasListedMembers(meant))) {
-                // A voter that was removed leaves an even number. An additional one has to be ready before it votes, because
+                // A voter that was removed leaves an even number. An additional one has to be ready before it votes,
+                // because
                 // a rolling update waits for that before it gives the members the larger --voters.
-                long voters = meant.members().stream().filter(row -> row.role().votes()).count();
+                long voters = meant.members().stream()
+                        .filter(row -> row.role().votes())
+                        .count();
                 return meant.confirmed() ? join(meant, voters % 2 == 0) : waitForQuorum(meant);
             }
         }
@@ -146,12 +149,13 @@ public final class FirstStart {
     private Decision decideFounding(Duration waited) {
         clusters.forEach((url, cluster) -> {
             if (cluster.clusterId() != ownId) {
-                throw new StartException("not founding a second cluster: the peer " + url + " belongs to " + describe(cluster)
-                        + ". To join it, run 'rollcall member add " + config.name() + " --learner --peer-urls "
-                        + String.join(",", ownUrls()) + "' there, and start with the flags that it prints,"
- + " which include --initial-cluster-state existing. To found a new"
-                        + " cluster, give all voters the same --initial-cluster and --initial-cluster-token and an empty"
-                        + " --data-dir, or take that peer off the list. To restore one, restore the snapshot on every voter");
+                throw new StartException(
+                        "not founding a second cluster: the peer " + url + " belongs to " + describe(cluster)
+                                + ". To join it, run 'rollcall member add " + config.name() + " --learner --peer-urls "
+                                + String.join(",", ownUrls()) + "' there, and start with the flags that it prints,"
+                                + " which include --initial-cluster-state existing. To found a new"
+                                + " cluster, give all voters the same --initial-cluster and --initial-cluster-token and an empty"
+                                + " --data-dir, or take that peer off the list. To restore one, restore the snapshot on every voter");
             }
         });
         if (failures.values().stream().anyMatch(ClusterInfoRequest.RefusedException.class::isInstance)) {
@@ -191,8 +195,9 @@ public final class FirstStart {
     }
 
     private static Wait waitForQuorum(ClusterInfo cluster) {
-        return new Wait("for a quorum of " + describe(cluster) + ": start or restore those; to found a new cluster, give all"
-                + " voters the same --initial-cluster and --initial-cluster-token and an empty --data-dir");
+        return new Wait(
+                "for a quorum of " + describe(cluster) + ": start or restore those; to found a new cluster, give all"
+                        + " voters the same --initial-cluster and --initial-cluster-token and an empty --data-dir");
     }
 
     /** Whether the flags mean this cluster. Its id differs from theirs if it has grown or was restored. */
@@ -201,17 +206,22 @@ public final class FirstStart {
                 || areListed(cluster.firstMembers())
                 || areListed(cluster.members())
                 || cluster.members().stream()
-                        .anyMatch(row -> config.bootstrap().existing() ? isThis(row) : HttpUrl.same(row.peerUrls(), ownUrls()));
+                        .anyMatch(row ->
+                                config.bootstrap().existing() ? isThis(row) : HttpUrl.same(row.peerUrls(), ownUrls()));
     }
 
     private boolean areListed(List<MemberRow> rows) {
-        List<List<String>> listed = config.bootstrap().initialCluster().values().stream().map(HttpUrl::sorted).toList();
+        List<List<String>> listed = config.bootstrap().initialCluster().values().stream()
+                .map(HttpUrl::sorted)
+                .toList();
         return rows.stream().allMatch(row -> listed.stream().anyMatch(urls -> HttpUrl.same(row.peerUrls(), urls)));
     }
 
     /** Whether the flags are those that {@code member add} has printed. */
     private boolean hasListedMembers(ClusterInfo cluster) {
-        return areListed(cluster.members()) && cluster.members().size() == config.bootstrap().initialCluster().size();
+        return areListed(cluster.members())
+                && cluster.members().size()
+                        == config.bootstrap().initialCluster().size();
     }
 
     /** Whether this member has run before with another directory, or was a founder and has been removed. */
@@ -219,7 +229,8 @@ public final class FirstStart {
         List<MemberRow> known = cluster.members().stream().filter(this::isThis).toList();
         return known.isEmpty()
                 ? cluster.clusterId() == ownId
-                : known.stream().anyMatch(row -> row.started() || cluster.directories().containsKey(row.id()));
+                : known.stream()
+                        .anyMatch(row -> row.started() || cluster.directories().containsKey(row.id()));
     }
 
     private boolean isThis(MemberRow row) {
@@ -231,7 +242,8 @@ public final class FirstStart {
     }
 
     private static String describe(ClusterInfo cluster) {
-        return "cluster " + Long.toHexString(cluster.clusterId()) + " with the members " + ClusterJoin.describe(cluster.members());
+        return "cluster " + Long.toHexString(cluster.clusterId()) + " with the members "
+                + ClusterJoin.describe(cluster.members());
     }
 
     private String describeFailures() {

@@ -56,7 +56,8 @@ public record MemberAddress(MemberConfig config, MemberTable members, long self,
         Stream<HttpUrl> urls = given.isEmpty()
                 ? peerUrls.stream().map(url -> isLocal(url.host()) ? url : url.withHost(ANY_ADDRESS))
                 : given.stream();
-        return urls.flatMap(url -> movedAddresses.listenHosts(url.host()).stream().map(url::withHost))
+        return urls.flatMap(
+                        url -> movedAddresses.listenHosts(url.host()).stream().map(url::withHost))
                 .distinct()
                 .toList();
     }

@@ -59,7 +59,9 @@ public final class MemberPublisher {
         address.refresh();
         dialedWith = address.movedAddresses().replacements();
         for (HttpUrl url : startUrls) {
-            if (address.config().urls().listenPeers().isEmpty() && HostAddress.isExternal(url.host()) && !address.isLocal(url.host())) {
+            if (address.config().urls().listenPeers().isEmpty()
+                    && HostAddress.isExternal(url.host())
+                    && !address.isLocal(url.host())) {
                 log.warn(
                         "the peer port listens on all addresses, as behind NAT, because this host never had the address of"
                                 + " {}: set --listen-peer-urls to choose one",

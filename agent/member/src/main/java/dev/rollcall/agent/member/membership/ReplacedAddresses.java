@@ -145,9 +145,7 @@ public final class ReplacedAddresses {
         Assignment found = null;
         for (var each : interfaces.entrySet()) {
             if (each.getValue().contains(address)) {
-                if (known != null
-                        && known.interfaceName().equals(each.getKey())
-                        && known.others() != null) {
+                if (known != null && known.interfaceName().equals(each.getKey()) && known.others() != null) {
                     return known;
                 }
                 List<String> others = new ArrayList<>(each.getValue());

@@ -62,8 +62,11 @@ class FirstStartTest {
                 case "refuses" -> failures.put(url, new ClusterInfoRequest.RefusedException(text, null));
                 default -> {
                     String[] parts = text.split("[:?]", -1);
-                    long id = parts[0].equals("abc") ? InitialCluster.of(config).identity().clusterId() : 1;
-                    clusters.put(url, new ClusterInfo(id, !text.endsWith("?"), rows(parts[0]), rows(parts[1]), Map.of()));
+                    long id = parts[0].equals("abc")
+                            ? InitialCluster.of(config).identity().clusterId()
+                            : 1;
+                    clusters.put(
+                            url, new ClusterInfo(id, !text.endsWith("?"), rows(parts[0]), rows(parts[1]), Map.of()));
                 }
             }
         });

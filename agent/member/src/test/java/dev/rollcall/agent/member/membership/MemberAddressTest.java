@@ -48,9 +48,7 @@ class MemberAddressTest {
     void listensAtAllAddressesIfPeerUrlIsNotLocal() throws ConfigException {
         assertEquals(List.of(new HttpUrl("0.0.0.0", 2380)), listenPeerUrls(of(REMOTE_URL)));
         assertEquals(List.of(new HttpUrl("0.0.0.0", 2380)), listenPeerUrls(of("http://n1:2380")));
-        assertEquals(
-                List.of(new HttpUrl("127.0.0.1", 2381)),
-                listenPeerUrls(of("http://127.0.0.1:2381")));
+        assertEquals(List.of(new HttpUrl("127.0.0.1", 2381)), listenPeerUrls(of("http://127.0.0.1:2381")));
     }
 
     @Test

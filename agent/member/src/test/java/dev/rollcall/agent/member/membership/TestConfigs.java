@@ -16,7 +16,8 @@ final class TestConfigs {
         return of(name, directory, urls, bootstrap, 0);
     }
 
-    static MemberConfig of(String name, Path directory, MemberConfig.Urls urls, MemberConfig.Bootstrap bootstrap, int voters) {
+    static MemberConfig of(
+            String name, Path directory, MemberConfig.Urls urls, MemberConfig.Bootstrap bootstrap, int voters) {
         return new MemberConfig(
                 name,
                 false,
