@@ -35,7 +35,7 @@ public final class ClusterInfoRequest {
         private static final long serialVersionUID = 1L;
 
         public RefusedException(String reason, @Nullable Throwable cause) {
-            super("refused: " + reason, cause);
+            super(reason, cause);
         }
     }
 
@@ -66,9 +66,10 @@ public final class ClusterInfoRequest {
         try (Socket plain = new Socket()) {
             plain.connect(new InetSocketAddress(address, url.port()), CONNECT_TIMEOUT_MS);
             plain.setSoTimeout(RESPONSE_TIMEOUT_MS);
-            Response response = exchange(tls.connected(plain, url), url);
+            Response response = exchange(plain, url, tls);
             if (response.type() == FrameType.REFUSED) {
-                throw new RefusedException(Refusal.decode(response.payload()).why(), null);
+                throw new RefusedException(
+                        "refused: " + Refusal.decode(response.payload()).why(), null);
             }
             if (response.type() != FrameType.CLUSTER_INFO) {
                 throw new IOException("unexpected response of type " + response.type());
@@ -79,16 +80,21 @@ public final class ClusterInfoRequest {
         }
     }
 
-    private static Response exchange(Socket socket, HttpUrl url) throws IOException {
+    private static Response exchange(Socket plain, HttpUrl url, PeerTls tls) throws IOException {
         byte[] payload = Buffer.buffer().appendInt(MAGIC).getBytes();
+        boolean verified = false;
         try {
+            Socket socket = tls.connected(plain, url);
+            verified = url.tls();
             socket.getOutputStream()
                     .write(Frames.of(FrameType.CLUSTER_INFO_REQUEST, payload).getBytes());
             return read(socket.getInputStream());
+        } catch (InterruptedIOException e) {
+            throw new RefusedException("connected but silent: its process is suspended or overloaded", e);
         } catch (IOException e) {
-            // A member closes the connection if it rejects the certificate. Without TLS, so does a proxy whose member
-            // is down.
-            throw url.tls() ? new RefusedException("no response after the TLS handshake: " + e.getMessage(), e) : e;
+            // A member closes the connection if it rejects the certificate. A proxy whose member is down does so
+            // earlier.
+            throw verified ? new RefusedException("refused after the TLS handshake: " + e.getMessage(), e) : e;
         }
     }
 

@@ -19,7 +19,10 @@ class SecondClusterIT {
             Node old = cluster.node("n1");
             Node added = cluster.node("n2");
             List<Node> all = List.of(cluster.node("n3"), added, old);
+            old.process.signal("STOP");
             added.start("new", all);
+            added.awaitLog("waits for a peer that runs");
+            old.process.signal("CONT");
             assertEquals(1, added.process.awaitExit());
             added.awaitLog("rollcall member add n2 --learner --peer-urls " + added.peer);
             assertFalse(Files.exists(added.data.resolve("log.db")));

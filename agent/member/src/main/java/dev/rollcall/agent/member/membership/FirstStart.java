@@ -9,6 +9,7 @@ import dev.rollcall.agent.peer.PeerTls;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.sqlite.DataDirectory;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -105,7 +106,7 @@ public final class FirstStart {
         for (HttpUrl url : config.bootstrap().peerUrlsWithout(config.name())) {
             Runnable request = () -> {
                 try {
-                    clusters.put(url, ClusterInfoRequest.send(url, tls));
+                    clusters.put(url, request(url, tls));
                 } catch (IOException e) {
                     failures.put(url, e);
                 }
@@ -114,6 +115,15 @@ public final class FirstStart {
         }
         requests.forEach(CompletableFuture::join);
         return new FirstStart(config, clusters, failures);
+    }
+
+    /** Connects twice before a peer counts as down, because one lost packet or a pause exceeds the timeout. */
+    private static ClusterInfo request(HttpUrl url, PeerTls tls) throws IOException {
+        try {
+            return ClusterInfoRequest.send(url, tls);
+        } catch (ConnectException e) {
+            return ClusterInfoRequest.send(url, tls);
+        }
     }
 
     Decision decide(Duration waited) {

@@ -141,6 +141,8 @@ final class ForceNewCluster {
             return true;
         } catch (SocketException | InterruptedIOException | UnknownHostException e) {
             return false;
+        } catch (ClusterInfoRequest.RefusedException e) {
+            return !(e.getCause() instanceof SocketException || e.getCause() instanceof InterruptedIOException);
         } catch (IOException e) {
             return true;
         }
