@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -28,6 +29,8 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: rollcall template web.ftl --to web.conf --exec 'nginx -s reload'"})
 final class TemplateCommand extends LastingCommand {
+    private static final String NAMES = "ROLLCALL_TEMPLATE_NAMES";
+
     @Parameters(paramLabel = "FILE", description = "the template")
     private Path template = Path.of("");
 
@@ -63,14 +66,22 @@ final class TemplateCommand extends LastingCommand {
                     "time for which an empty list must last if it is the first one of a connection (default: 10s)")
     private Duration emptyDelay = Duration.ofSeconds(10);
 
+    @Option(
+            names = "--names",
+            paramLabel = "registered|labels",
+            description = "whether services() returns the names as registered, or their DNS labels as in 0.2.0 (default: $"
+                    + NAMES + ", or registered)")
+    private @Nullable String names;
+
     @Override
     public Integer call() throws InterruptedException {
         requireConsistentOptions();
+        Feeds.Names serviceNames = serviceNames();
         HostResolver.shortenJvmCache();
         List<Feeds.Agent> agents = new ArrayList<>();
         endpoints().forEach(endpoint -> agents.add(path -> open(endpoint, path)));
         request(http -> http); // Wrong certificates and passwords are errors at the start.
-        try (Feeds feeds = new Feeds(agents, emptyDelay, this::report)) {
+        try (Feeds feeds = new Feeds(agents, serviceNames, emptyDelay, this::report)) {
             Updater updater = new Updater(template, feeds, this::report);
             if (to == null) {
                 out().print(updater.renderOnce("", false));
@@ -91,6 +102,15 @@ final class TemplateCommand extends LastingCommand {
         } catch (IOException e) {
             throw new CommandException(String.valueOf(e.getMessage()));
         }
+    }
+
+    private Feeds.Names serviceNames() {
+        String text = (names == null ? variable(NAMES) : names).strip();
+        return switch (text.toLowerCase(Locale.ROOT)) {
+            case "", "registered" -> Feeds.Names.REGISTERED;
+            case "labels" -> Feeds.Names.LABELS;
+            default -> throw usage((names == null ? NAMES : "--names") + ": '" + text + "' has to be registered or labels");
+        };
     }
 
     private void requireConsistentOptions() {

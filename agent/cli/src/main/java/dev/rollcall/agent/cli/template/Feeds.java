@@ -4,6 +4,7 @@ import dev.rollcall.client.wire.EventStream;
 import dev.rollcall.client.wire.JsonMap;
 import dev.rollcall.client.wire.ListFeed;
 import dev.rollcall.net.Authority;
+import dev.rollcall.net.text.Labels;
 import freemarker.template.TemplateModelException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,6 +41,7 @@ public final class Feeds implements AutoCloseable {
     private static final Duration MAX_BACKOFF = Duration.ofSeconds(3);
 
     private final EventStream.Agents agents;
+    private final Names names;
     private final Duration emptyDelay;
     private final Consumer<String> report;
     private final Map<String, ListFeed<Object>> feeds = new LinkedHashMap<>();
@@ -53,10 +55,21 @@ public final class Feeds implements AutoCloseable {
         InputStream open(String path) throws IOException;
     }
 
+    /** What {@code services()} returns. */
+    public enum Names {
+        REGISTERED,
+        LABELS;
+
+        private List<Object> of(List<String> registered) {
+            return List.copyOf(this == LABELS ? registered.stream().map(Labels::of).sorted().toList() : registered);
+        }
+    }
+
     /** @param agents in the order of preference */
-    public Feeds(List<Agent> agents, Duration emptyDelay, Consumer<String> report) {
+    public Feeds(List<Agent> agents, Names names, Duration emptyDelay, Consumer<String> report) {
         this.agents = new EventStream.Agents(
                 agents.stream().map(BlockingSource::new).toList(), STREAM_TIMEOUT, STREAM_TIMEOUT, MAX_BACKOFF);
+        this.names = names;
         this.emptyDelay = emptyDelay;
         this.report = report;
         this.resolved = new ResolvedLists(report, this::wake);
@@ -110,7 +123,7 @@ public final class Feeds implements AutoCloseable {
 
     private ListFeed<Object> start(String service, boolean inFile) {
         Function<JsonMap, List<Object>> reader = service.equals(EventStream.SERVICES)
-                ? ListFeed.names().andThen(List::<Object>copyOf)
+                ? ListFeed.names().andThen(names::of)
                 : Feeds::endpoints;
         ListFeed<Object> feed = new ListFeed<>(agents, service, reader, inFile, emptyDelay, this::wake);
         feed.stream().start();

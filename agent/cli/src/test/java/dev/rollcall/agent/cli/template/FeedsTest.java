@@ -93,7 +93,7 @@ class FeedsTest {
                 .toList();
         Path template = Files.writeString(
                 directory.resolve("t.ftl"), "<#list service('web') as i>" + item + "<#else>none</#list>");
-        try (Feeds feeds = new Feeds(agents, Duration.ofMillis(1), line -> {})) {
+        try (Feeds feeds = new Feeds(agents, Feeds.Names.REGISTERED, Duration.ofMillis(1), line -> {})) {
             return new Updater(template, feeds, line -> {}).renderOnce("", inFile);
         }
     }

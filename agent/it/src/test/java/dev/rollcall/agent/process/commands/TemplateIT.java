@@ -11,10 +11,16 @@ import dev.rollcall.agent.process.DnsAgent;
 import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.agent.process.TestCommands;
+import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.fixture.Await;
+import io.vertx.core.json.JsonObject;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -120,6 +126,33 @@ class TemplateIT {
             Await.until(
                     "the command has run once for each text", () -> read(log).equals("a=x%20y;\n2\n"));
         }
+    }
+
+    @Test
+    void servicesAreRegisteredNamesOrLabels() throws Exception {
+        String label = Labels.of("Order_Service");
+        agent.put("api", "a", "10.0.0.1", 80);
+        agent.put(DnsAgent.instance(label, "o", "10.0.0.2", 81).put("consul", JsonObject.of("name", "Order_Service")));
+        Files.writeString(directory.resolve("t.ftl"), "<#list services() as s>${s}=${service(s)[0].port} </#list>");
+        String registered = "Order_Service=81 api=80 ";
+        String labels = "api=80 " + label + "=81 ";
+
+        Await.until("both services are listed", () -> withNames("").equals(registered));
+        assertEquals(labels, withNames("", "--names", "labels"));
+        assertEquals(labels, withNames("Labels"));
+        assertEquals(registered, withNames("labels", "--names=registered"));
+        assertTrue(withNames("dns").contains("ROLLCALL_TEMPLATE_NAMES: 'dns' has to be registered or labels"));
+    }
+
+    /** Returns the result or the error, with this value of the variable. */
+    private String withNames(String variable, String... options) {
+        List<String> line = new ArrayList<>(List.of(
+                "template", directory + "/t.ftl", "--once", "--endpoints=127.0.0.1:" + agent.clientPort()));
+        line.addAll(List.of(options));
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
+        TestCommands.run(line, Map.of("ROLLCALL_TEMPLATE_NAMES", variable), out, out);
+        return bytes.toString(StandardCharsets.UTF_8);
     }
 
     private RunningCommand template(String... words) throws IOException {
