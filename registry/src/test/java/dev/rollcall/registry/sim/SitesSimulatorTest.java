@@ -199,7 +199,7 @@ class SitesSimulatorTest {
         east.failover(WEB, 1, List.of("west"), "Primary");
         expect(35_000, "primary.web", "w1");
         expect(0, "web", "e2");
-        expect(0, "web?tag=primary&zone=", "");
+        expect(0, "web?tag=primary&zone=&zone=a", "");
     }
 
     @Test

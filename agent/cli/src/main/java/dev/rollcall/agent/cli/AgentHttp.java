@@ -120,11 +120,12 @@ final class AgentHttp implements AgentApi {
             }
             return null; // A change of a registered name must not depend on a lookup.
         }
-        if (found != null && !found.text("service").equals(Labels.of(text)) && Target.namesSite(text)) {
+        boolean selects = found != null && !found.text("service").equals(Labels.of(text));
+        if (selects && Target.namesSite(text)) {
             throw new CommandException("'" + text + "' names a site, but this command works only at the agent's own:"
                     + " omit the site, and give an agent of that site in --endpoints");
         }
-        return found != null && found.has("target") ? found : null;
+        return selects ? found : null;
     }
 
     /** Returns the instances of a lookup without those that a failover has added. */

@@ -32,7 +32,7 @@ enum Protocol {
         }
 
         private static String voteOf(Instance instance, String port) {
-            if (!port.isEmpty()) {
+            if (!port.isEmpty() && !Target.isPortNumber(port)) {
                 return instance.meta().getOrDefault("protocol-" + port, Target.namesHttp2(port) ? "http2" : "");
             }
             String byName = instance.ports().entrySet().stream()
@@ -40,7 +40,8 @@ enum Protocol {
                     .findFirst()
                     .map(named -> voteOf(instance, named.getKey()))
                     .orElse("");
-            return instance.meta().getOrDefault("protocol", byName);
+            // A number may stand for a named port, which does not have the protocol of the default one.
+            return port.isEmpty() || byName.isEmpty() ? instance.meta().getOrDefault("protocol", byName) : byName;
         }
 
         Protocol winner() {

@@ -17,9 +17,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What a client asks for: a service, and optionally a subset of its instances, the name of a port and a site.
+ * What a client asks for: a service, and optionally a subset of its instances, a port and a site.
  *
  * <p>Its text is {@code [TAG.]...SERVICE[@SITE][:PORT][?tag=..&zone=..&meta=KEY=VALUE&port=..&site=..]}. Where a host
  * name is required, {@code .service.SITE} stands for {@code @SITE}. A registered name can look the same, so
@@ -29,7 +30,7 @@ import org.apiguardian.api.API;
  * @param tags an instance needs all of them
  * @param zones an instance has to be in one of them, if there are any
  * @param meta an instance needs all of them: {@code KEY=VALUE}, or a key with any value
- * @param port the name of a port; empty for the default port
+ * @param port the name or the number of a port; empty for the default port
  * @param site empty for this site, and for those that its rule of failover adds
  */
 @API(status = API.Status.INTERNAL)
@@ -42,6 +43,7 @@ public record Target(
 
     private static final int MAX_CONDITIONS = 64;
     private static final Pattern HTTP2_PORT = Pattern.compile("(grpc|http2|h2c)(-.*)?");
+    private static final Pattern NUMBER = Pattern.compile("\\d{1,9}");
     private static final Pattern QUERY = Pattern.compile("\\?\\w+=");
     private static final Pattern PORT = Pattern.compile(":([A-Za-z][\\w-]*)$");
 
@@ -140,19 +142,25 @@ public record Target(
     }
 
     /**
-     * Adds conditions.
+     * Adds conditions. An empty value is none, because forms and generated clients send one for a parameter that is not
+     * set. Beside a named zone, it adds the instances without a zone.
      *
      * @param values returns the values of each of the {@link #PARAMETERS}
      * @throws InvalidServiceException if there are too many, or two ports or sites
      */
     public Target with(Function<String, List<String>> values) {
+        List<String> allZones = both(zones, values.apply("zone"));
         return new Target(
                 service,
-                both(tags, values.apply("tag")),
-                both(zones, values.apply("zone")),
-                both(meta, values.apply("meta")),
-                only("ports", port, values.apply("port")),
-                only("sites", site, values.apply("site")));
+                both(tags, given(values.apply("tag"))),
+                given(allZones).isEmpty() ? List.of() : allZones,
+                both(meta, given(values.apply("meta"))),
+                only("ports", port, given(values.apply("port"))),
+                only("sites", site, given(values.apply("site"))));
+    }
+
+    private static List<String> given(List<String> values) {
+        return values.contains("") ? values.stream().filter(value -> !value.isEmpty()).toList() : values;
     }
 
     private static String only(String what, String first, List<String> others) {
@@ -190,7 +198,7 @@ public record Target(
         return (tags.stream().allMatch(instance::hasTag) || instance.hasTag(String.join(".", tags)))
                 && (zones.isEmpty() || zones.contains(instance.zone()))
                 && meta.stream().allMatch(pair -> hasMeta(instance, pair))
-                && (port.isEmpty() || instance.ports().containsKey(port));
+                && (port.isEmpty() || portOf(instance) != null);
     }
 
     private static boolean hasMeta(Instance instance, String pair) {
@@ -199,8 +207,22 @@ public record Target(
         return value != null && (parts.length == 1 || value.equals(parts[1]));
     }
 
+    /** Whether the port of a target is a number. Names begin with a letter. */
+    public static boolean isPortNumber(String port) {
+        return !port.isEmpty() && Character.isDigit(port.charAt(0)) && NUMBER.matcher(port).matches();
+    }
+
+    /** Returns the chosen port of an instance; null if it lacks that port, or none is chosen. */
+    private @Nullable Integer portOf(Instance instance) {
+        if (!isPortNumber(port)) {
+            return instance.ports().get(port);
+        }
+        int number = Integer.parseInt(port);
+        return instance.port() == number || instance.ports().containsValue(number) ? number : null;
+    }
+
     private Instance atPort(Instance instance) {
-        Integer number = instance.ports().get(port);
+        Integer number = portOf(instance);
         return number == null
                 ? instance
                 : instance.toBuilder().address(instance.address(), number).build();

@@ -53,8 +53,17 @@ class TargetTest {
         assertEquals(List.of(80), ports.apply("tag=primary&tag=v2&zone=b&zone=a&meta=k=v=w&meta=k"));
         assertEquals(List.of(one), Target.candidates("v2.1.db").get(2).select(List.of(one)));
         assertEquals(List.of(90), ports.apply("port=grpc"));
-        for (String query : List.of("tag=v2&tag=v3", "tag=", "zone=", "meta=k=v", "meta=", "port=http")) {
+        assertEquals(List.of(80), ports.apply("port=80"));
+        assertEquals(List.of(90), ports.apply("port=90"));
+        for (String query : List.of("tag=v2&tag=v3", "tag=&tag=v3", "zone=&zone=b", "meta=k=v", "meta=k=", "port=http", "port=81", "port=80x", "port=99999999999")) {
             assertEquals(List.of(), ports.apply(query), query);
         }
+    }
+
+    @Test
+    void emptyValueIsNoCondition() {
+        assertEquals(List.of("db"), meanings("db?tag=&zone=&meta=&port=&site=&tag"));
+        assertEquals(List.of("db?tag=a&port=grpc&site=west"), meanings("db?tag=&tag=a&port=grpc&port=&site=west&site="));
+        assertEquals(List.of("db?zone=a&zone="), meanings("db?zone=a&zone="));
     }
 }

@@ -89,6 +89,7 @@ class RoutingCommandsIT {
                 "2|split canary=10|name the service",
                 "1|split web canery=10|no instance has the tag.*--force",
                 "1|split primary.db a=1 --force|is a part of the service db",
+                "1|split db?tag= a=1 --force|is a part of the service db",
                 "1|drain primary.db|is a part of the service db",
                 "1|drain primary.db --reason=x|is a part of the service db",
                 "1|drain primary.db/standby|is a part of the service db",
