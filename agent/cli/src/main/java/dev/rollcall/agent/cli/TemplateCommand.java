@@ -69,8 +69,9 @@ final class TemplateCommand extends LastingCommand {
     @Option(
             names = "--names",
             paramLabel = "registered|labels",
-            description = "whether services() returns the names as registered, or their DNS labels as in 0.2.0 (default: $"
-                    + NAMES + ", or registered)")
+            description =
+                    "whether services() returns the names as registered, or their DNS labels as in 0.2.0 (default: $"
+                            + NAMES + ", or registered)")
     private @Nullable String names;
 
     @Override
@@ -109,7 +110,8 @@ final class TemplateCommand extends LastingCommand {
         return switch (text.toLowerCase(Locale.ROOT)) {
             case "", "registered" -> Feeds.Names.REGISTERED;
             case "labels" -> Feeds.Names.LABELS;
-            default -> throw usage((names == null ? NAMES : "--names") + ": '" + text + "' has to be registered or labels");
+            default ->
+                throw usage((names == null ? NAMES : "--names") + ": '" + text + "' has to be registered or labels");
         };
     }
 

@@ -445,8 +445,10 @@ class XdsStreamTest {
         assertEquals(
                 "CLUSTER web?port=api+",
                 new Client().ask(CLUSTER, "web?port=api").next());
-        assertEquals("CLUSTER web?port=1+", new Client().ask(CLUSTER, "web?port=1").next());
-        assertEquals("CLUSTER web?port=4", new Client().ask(CLUSTER, "web?port=4").next());
+        assertEquals(
+                "CLUSTER web?port=1+", new Client().ask(CLUSTER, "web?port=1").next());
+        assertEquals(
+                "CLUSTER web?port=4", new Client().ask(CLUSTER, "web?port=4").next());
         assertEquals(
                 "ASSIGNMENT web:api[3]", new Client().ask(ASSIGNMENT, "web:api").next());
     }

@@ -160,7 +160,9 @@ public record Target(
     }
 
     private static List<String> given(List<String> values) {
-        return values.contains("") ? values.stream().filter(value -> !value.isEmpty()).toList() : values;
+        return values.contains("")
+                ? values.stream().filter(value -> !value.isEmpty()).toList()
+                : values;
     }
 
     private static String only(String what, String first, List<String> others) {
@@ -209,7 +211,9 @@ public record Target(
 
     /** Whether the port of a target is a number. Names begin with a letter. */
     public static boolean isPortNumber(String port) {
-        return !port.isEmpty() && Character.isDigit(port.charAt(0)) && NUMBER.matcher(port).matches();
+        return !port.isEmpty()
+                && Character.isDigit(port.charAt(0))
+                && NUMBER.matcher(port).matches();
     }
 
     /** Returns the chosen port of an instance; null if it lacks that port, or none is chosen. */

@@ -55,7 +55,16 @@ class TargetTest {
         assertEquals(List.of(90), ports.apply("port=grpc"));
         assertEquals(List.of(80), ports.apply("port=80"));
         assertEquals(List.of(90), ports.apply("port=90"));
-        for (String query : List.of("tag=v2&tag=v3", "tag=&tag=v3", "zone=&zone=b", "meta=k=v", "meta=k=", "port=http", "port=81", "port=80x", "port=99999999999")) {
+        for (String query : List.of(
+                "tag=v2&tag=v3",
+                "tag=&tag=v3",
+                "zone=&zone=b",
+                "meta=k=v",
+                "meta=k=",
+                "port=http",
+                "port=81",
+                "port=80x",
+                "port=99999999999")) {
             assertEquals(List.of(), ports.apply(query), query);
         }
     }
@@ -63,7 +72,8 @@ class TargetTest {
     @Test
     void emptyValueIsNoCondition() {
         assertEquals(List.of("db"), meanings("db?tag=&zone=&meta=&port=&site=&tag"));
-        assertEquals(List.of("db?tag=a&port=grpc&site=west"), meanings("db?tag=&tag=a&port=grpc&port=&site=west&site="));
+        assertEquals(
+                List.of("db?tag=a&port=grpc&site=west"), meanings("db?tag=&tag=a&port=grpc&port=&site=west&site="));
         assertEquals(List.of("db?zone=a&zone="), meanings("db?zone=a&zone="));
     }
 }

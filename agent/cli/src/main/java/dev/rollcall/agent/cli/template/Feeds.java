@@ -61,7 +61,10 @@ public final class Feeds implements AutoCloseable {
         LABELS;
 
         private List<Object> of(List<String> registered) {
-            return List.copyOf(this == LABELS ? registered.stream().map(Labels::of).sorted().toList() : registered);
+            return List.copyOf(
+                    this == LABELS
+                            ? registered.stream().map(Labels::of).sorted().toList()
+                            : registered);
         }
     }
 
@@ -122,9 +125,8 @@ public final class Feeds implements AutoCloseable {
     }
 
     private ListFeed<Object> start(String service, boolean inFile) {
-        Function<JsonMap, List<Object>> reader = service.equals(EventStream.SERVICES)
-                ? ListFeed.names().andThen(names::of)
-                : Feeds::endpoints;
+        Function<JsonMap, List<Object>> reader =
+                service.equals(EventStream.SERVICES) ? ListFeed.names().andThen(names::of) : Feeds::endpoints;
         ListFeed<Object> feed = new ListFeed<>(agents, service, reader, inFile, emptyDelay, this::wake);
         feed.stream().start();
         return feed;

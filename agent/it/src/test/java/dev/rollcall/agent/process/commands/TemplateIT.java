@@ -146,8 +146,8 @@ class TemplateIT {
 
     /** Returns the result or the error, with this value of the variable. */
     private String withNames(String variable, String... options) {
-        List<String> line = new ArrayList<>(List.of(
-                "template", directory + "/t.ftl", "--once", "--endpoints=127.0.0.1:" + agent.clientPort()));
+        List<String> line = new ArrayList<>(
+                List.of("template", directory + "/t.ftl", "--once", "--endpoints=127.0.0.1:" + agent.clientPort()));
         line.addAll(List.of(options));
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);

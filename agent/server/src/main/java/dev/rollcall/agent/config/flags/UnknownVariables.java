@@ -16,8 +16,15 @@ final class UnknownVariables {
     private static final String ETCD = "ETCD_";
 
     /** Variables of the launcher, of command checks and of the commands. */
-    private static final List<String> OTHERS =
-            List.of("JAVA_OPTS", "CHECK_RUN", "DRAIN_UNTIL_RESTART", "TEMPLATE_NAMES", "ENDPOINTS", "USER", "PASSWORD", "TOKEN");
+    private static final List<String> OTHERS = List.of(
+            "JAVA_OPTS",
+            "CHECK_RUN",
+            "DRAIN_UNTIL_RESTART",
+            "TEMPLATE_NAMES",
+            "ENDPOINTS",
+            "USER",
+            "PASSWORD",
+            "TOKEN");
 
     private static final List<String> TLS_OF_COMMANDS =
             List.of("CACERT", "CERT", "KEY", "INSECURE_SKIP_TLS_VERIFY", "INSECURE_TRANSPORT");
