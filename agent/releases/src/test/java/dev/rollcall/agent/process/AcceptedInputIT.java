@@ -3,17 +3,20 @@ package dev.rollcall.agent.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.rollcall.agent.process.InputProbe.Outcome;
+import dev.rollcall.net.text.Sha256;
 import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,14 +31,6 @@ class AcceptedInputIT {
     @Test
     void acceptsWhatAReleaseAccepts(@TempDir Path directory) throws Exception {
         List<String> steps = steps();
-        Map<String, Release> accepted = new LinkedHashMap<>();
-        for (Release release : Release.all()) {
-            outcomes(release.jar(), directory.resolve(release.name()), steps).forEach((step, outcome) -> {
-                if (outcome.succeeded()) {
-                    accepted.put(step, release);
-                }
-            });
-        }
         Map<String, Outcome> current = outcomes(AgentProcess.currentJar(), directory.resolve("current"), steps);
         List<String> exceptions = exceptions();
         exceptions.removeIf(line -> line.startsWith(TEST));
@@ -44,14 +39,33 @@ class AcceptedInputIT {
             Outcome outcome = Objects.requireNonNull(current.get(step));
             String detail =
                     step + "\n    " + "%.160s".formatted(outcome.output().strip());
-            if (!accepted.containsKey(step)) {
-                problems.add("no release accepts this step, so it tests nothing: " + detail);
-            } else if (!outcome.succeeded() && !exceptions.remove(step)) {
-                problems.add(accepted.get(step) + " accepts, and this build refuses: " + detail);
+            if (!outcome.succeeded() && !exceptions.remove(step)) {
+                problems.add("a release accepts, and this build refuses: " + detail);
             }
         }
         exceptions.forEach(step -> problems.add("this exception is not needed: " + step));
         assertTrue(problems.isEmpty(), () -> String.join("\n", problems));
+    }
+
+    /** Releases do not change, so they take the steps only when those have changed. */
+    @Test
+    void someReleaseAcceptsEachStep(@TempDir Path directory) throws Exception {
+        List<String> steps = steps();
+        String hash = HexFormat.of()
+                .formatHex(Sha256.create().digest(String.join("\n", steps).getBytes(StandardCharsets.UTF_8)));
+        Path confirmed = DATA.resolve("steps.sha256");
+        if (Files.readString(confirmed).strip().equals(hash)) {
+            return;
+        }
+        List<String> refused = new ArrayList<>(steps);
+        List<Release> releases = Release.all();
+        for (int i = releases.size() - 1; i >= 0 && !refused.isEmpty(); i--) {
+            Release release = releases.get(i);
+            Map<String, Outcome> outcomes = outcomes(release.jar(), directory.resolve(release.name()), steps);
+            refused.removeIf(step -> Objects.requireNonNull(outcomes.get(step)).succeeded());
+        }
+        assertEquals(List.of(), refused, "no release accepts these steps, so they test nothing");
+        fail("the releases accept the changed steps: write " + hash + " into " + confirmed);
     }
 
     @Test

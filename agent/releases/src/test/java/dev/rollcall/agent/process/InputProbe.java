@@ -42,6 +42,8 @@ final class InputProbe implements AutoCloseable {
                 .withArguments(
                         "--service=web",
                         "--service-id=voter",
+                        "--service-zone=z",
+                        "--drain-delay=0s",
                         "--service-address=127.0.0.1",
                         "--service-port=" + voter.clientPort(),
                         "--ttl=300s",
@@ -63,6 +65,7 @@ final class InputProbe implements AutoCloseable {
 
     Outcome take(String step) throws Exception {
         return run(step.replace("$SELF", self)
+                .replace("$PORT", String.valueOf(voter.clientPort()))
                 .replace("$FREE", String.valueOf(freePort))
                 .replace("$FILE", "$DIR/file.yaml")
                 .replace("$N", String.valueOf(++number))

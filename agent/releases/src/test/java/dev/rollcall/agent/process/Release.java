@@ -11,8 +11,9 @@ import java.util.List;
  * A release that {@code .ci/releases} lists. Use {@code @MethodSource(Release.ALL)} to test each.
  *
  * @param commit the full ID of its commit
+ * @param version the version that it reports
  */
-record Release(String commit) {
+record Release(String commit, String version) {
     static final String ALL = "dev.rollcall.agent.process.Release#all";
 
     /** The root of this checkout. */
@@ -24,8 +25,22 @@ record Release(String commit) {
         return Files.readAllLines(CHECKOUT.resolve(".ci/releases")).stream()
                 .map(String::strip)
                 .filter(line -> !line.isEmpty() && !line.startsWith("#"))
-                .map(line -> new Release(line.split("\\s", 2)[0]))
+                .map(line -> line.split("\\s+", -1))
+                .map(words -> new Release(words[0], words[1]))
                 .toList();
+    }
+
+    /** The first release with a version. */
+    static Release of(String version) throws IOException {
+        return all().stream()
+                .filter(release -> release.version.equals(version))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Whether this is that version or a later one. */
+    boolean since(String first) throws IOException {
+        return all().indexOf(this) >= all().indexOf(of(first));
     }
 
     /** The short ID of the commit. */

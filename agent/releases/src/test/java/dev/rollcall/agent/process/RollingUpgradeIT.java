@@ -63,7 +63,7 @@ class RollingUpgradeIT {
             try (SingleAttemptWriters writers = new SingleAttemptWriters(urls, 1)) {
                 for (Step step : steps) {
                     AgentProcess agent = cluster.agent(step.agent());
-                    if (!step.jar().equals(AgentProcess.currentJar())) {
+                    if (release.since("0.3.0") || !step.jar().equals(AgentProcess.currentJar())) {
                         StoredData.send(URI.create(cluster.url(step.agent())).getPort(), "POST /v1/agent/handover");
                     }
                     assertEquals(0, agent.terminate(), agent::log);

@@ -111,7 +111,7 @@ class SelfRegistrationIT {
 
     @Test
     void registrationsOutlastADowngradeAndAnUpgrade() throws Exception {
-        Path release = Release.all().get(2).jar();
+        Path release = Release.of("0.2.0").jar();
         String[] checks = {
             "--service-weight=7",
             "--service-tag=t",

@@ -110,7 +110,7 @@ class SitesIT {
                 "w1",
                 "--bcrypt-cost=4 --certs-dir=DIR/certs --initial-cluster=w1=https://127.0.0.1:" + ports.get(4) + " "
                         + secure.listenUrls(west));
-        other.setJar(Release.all().get(2).jar());
+        other.setJar(Release.of("0.2.0").jar());
         other.start();
         agent(
                         "e1",

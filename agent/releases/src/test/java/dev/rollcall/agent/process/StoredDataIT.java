@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.AlarmRequest.AlarmAction;
+import dev.rollcall.storage.api.AuthDisableRequest;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -31,7 +33,8 @@ class StoredDataIT {
     @MethodSource(Release.ALL)
     void opensDataDirectoryAndServices(Release release, @TempDir Path directory) throws Exception {
         JsonObject expected = unpack(release, directory);
-        try (AgentProcess agent = agent(directory)) {
+        try (OtherSite west = new OtherSite(directory);
+                AgentProcess agent = agent(directory)) {
             Path services = directory.resolve(StoredData.MEMBER).resolve("services.json");
             String saved = "";
             if (expected.containsKey("services")) {
@@ -58,6 +61,9 @@ class StoredDataIT {
                         StoredData.put(agent, "/v1/agent/service/deregister/added", "");
                         assertContains(
                                 "services.json", new JsonObject(saved), new JsonObject(Files.readString(services)));
+                    }
+                    if (restarted && release.since(StoredRouting.SINCE)) {
+                        StoredRouting.assertLinkResumes(agent, west);
                     }
                     store.alarm(AlarmAction.ACTIVATE);
                 }
@@ -92,6 +98,7 @@ class StoredDataIT {
 
     @ParameterizedTest
     @MethodSource(Release.ALL)
+    @SuppressWarnings("try") // The other site only holds the address of the link.
     void restoresSnapshot(Release release, @TempDir Path unpacked, @TempDir Path directory) throws Exception {
         JsonObject expected = unpack(release, unpacked);
         String peer = "http://127.0.0.1:" + TestCluster.ports(1).get(0);
@@ -105,11 +112,16 @@ class StoredDataIT {
                 "--initial-cluster=" + StoredData.MEMBER + "=" + peer,
                 "--initial-advertise-peer-urls=" + peer);
         assertEquals(0, restored.exitCode(), restored.output());
-        try (AgentProcess agent = agent(directory)) {
+        try (OtherSite unused = new OtherSite(directory);
+                AgentProcess agent = agent(directory)) {
             for (boolean restarted : new boolean[] {false, true}) {
                 try (StoreClient store = start(agent, expected)) {
                     assertContent(release, expected, agent, store, restarted);
                     store.put("written", "by this build", 0);
+                    if (restarted && release.since(StoredRouting.SINCE)) {
+                        store.call(EtcdMethod.AUTH_DISABLE, AuthDisableRequest.newBuilder());
+                        StoredRouting.assertImportKeepsItsOwner(agent);
+                    }
                 }
                 assertEquals(0, agent.terminate(), agent::log);
             }
@@ -154,7 +166,8 @@ class StoredDataIT {
     }
 
     private static void assertContent(
-            Release release, JsonObject expected, AgentProcess agent, StoreClient store, boolean restarted) {
+            Release release, JsonObject expected, AgentProcess agent, StoreClient store, boolean restarted)
+            throws IOException {
         long revision = expected.getLong("revision");
         assertContains(
                 "content",
@@ -164,6 +177,9 @@ class StoredDataIT {
             assertEquals(expected.getInteger("hash"), StoredData.hash(store, revision), "hashkv");
         }
         expected.getJsonObject("pages").forEach(page -> awaitPage(agent, page.getKey(), page.getValue()));
+        if (release.since(StoredRouting.SINCE)) {
+            StoredRouting.assertEffects(agent);
+        }
         assertEquals(
                 restarted,
                 store.all(0).getKvsList().stream()

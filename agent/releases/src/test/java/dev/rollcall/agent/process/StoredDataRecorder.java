@@ -89,21 +89,30 @@ class StoredDataRecorder {
         boolean users = help.contains("--agent-user");
         boolean consul = help.contains("--datacenter");
         boolean journal = help.contains("--hold-used-only");
+        boolean routing = release.since(StoredRouting.SINCE);
         JsonObject expected = new JsonObject();
-        try (AgentProcess voter = AgentProcess.singleVoter(StoredData.MEMBER, directory)) {
+        try (OtherSite west = new OtherSite(directory);
+                AgentProcess voter = AgentProcess.singleVoter(StoredData.MEMBER, directory)) {
             voter.setJar(release.jar());
             if (users) {
-                StoredData.withUser(voter, directory).withArguments("--enable-script-checks");
+                StoredData.withUser(voter, directory).withArguments("--enable-script-checks", "--bcrypt-cost=4");
             }
             AgentMonitor monitor = new AgentMonitor(voter.clientPort());
             voter.start();
             monitor.awaitReady();
+            Path data = directory.resolve(StoredData.MEMBER);
+            Map<String, byte[]> files = new TreeMap<>();
             long compacted;
             long revision;
             try (StoreClient store = new StoreClient(voter.clientPort())) {
                 compacted = writeKeys(store);
                 addAndRemoveLearner(store);
                 registerInstance(release, directory, monitor, consul);
+                if (routing) {
+                    StoredRouting.write(release, voter, west, directory);
+                    StoredRouting.assertEffects(voter);
+                    StoredRouting.RECORDS.forEach(prefix -> awaitKey(store, prefix));
+                }
                 if (consul) {
                     writeThroughConsulApi(voter);
                 }
@@ -126,13 +135,8 @@ class StoredDataRecorder {
                                     .setId(revoked.getToken().getId()));
                     expected.put("revokedToken", revoked.getSecret());
                 }
-                store.put("last", "in the log only", 0);
-                revision = store.revision();
-                store.alarm(AlarmRequest.AlarmAction.ACTIVATE);
-                voter.kill();
+                revision = writeToLogAndKill(voter, store, data, files);
             }
-            Path data = directory.resolve(StoredData.MEMBER);
-            Map<String, byte[]> files = files(data);
             assertTrue(
                     number(data.resolve("state-1.db"), "SELECT applied FROM meta")
                             < number(data.resolve("log.db"), "SELECT max(last) FROM log"),
@@ -159,13 +163,21 @@ class StoredDataRecorder {
                         .put("content", StoredData.content(store, compacted, revision, users));
                 files.put(StoredData.SNAPSHOT, store.snapshot());
             }
+            if (routing) {
+                StoredRouting.assertEffects(voter);
+                expected.getJsonObject("pages").mergeIn(withoutIndexes(voter, StoredRouting.PAGES));
+                west.voter.terminate();
+                files.putAll(files(directory.resolve(OtherSite.MEMBER)));
+            }
             if (journal) {
                 assertTrue(files.getOrDefault(StoredData.MEMBER + "/" + StoredData.JOURNAL, new byte[0]).length > 0);
                 files.put(StoredData.USED_SERVICES, Files.readAllBytes(directory.resolve(StoredData.USED_SERVICES)));
                 expected.getJsonObject("pages").mergeIn(withoutIndexes(voter, EXTERNAL_PAGES));
                 expected.put("localPages", withoutIndexes(voter, LOCAL_PAGES));
-                // 0.2.0 merges the journal of an earlier run only with a change.
-                StoredData.put(voter, "/v1/agent/check/pass/disk", "");
+                if (release.version().equals("0.2.0")) {
+                    // It merges the journal of an earlier run only with a change.
+                    StoredData.put(voter, "/v1/agent/check/pass/disk", "");
+                }
                 voter.terminate();
                 JsonObject merged = new JsonObject(Files.readString(data.resolve(StoredData.SERVICES)));
                 merged.remove("id");
@@ -173,6 +185,22 @@ class StoredDataRecorder {
                 expected.put("merged", merged);
             }
             write(target, files, expected);
+        }
+    }
+
+    /** Adds the files of the killed voter, and returns its revision. A lock keeps the last entries out of the state file. */
+    private static long writeToLogAndKill(AgentProcess voter, StoreClient store, Path data, Map<String, byte[]> files)
+            throws SQLException, IOException {
+        try (Connection state = DriverManager.getConnection("jdbc:sqlite:" + data.resolve("state-1.db"));
+                Statement statement = state.createStatement()) {
+            statement.execute("BEGIN IMMEDIATE");
+            store.put("last", "in the log only", 0);
+            long revision = store.revision();
+            store.alarm(AlarmRequest.AlarmAction.ACTIVATE);
+            voter.kill();
+            // Closing the last connection would merge the write-ahead log into the file.
+            files.putAll(files(data));
+            return revision;
         }
     }
 
@@ -400,7 +428,7 @@ class StoredDataRecorder {
             for (Path file : all.filter(Files::isRegularFile).toList()) {
                 String name = file.getFileName().toString();
                 if (!name.equals("ballast") && !name.endsWith("-shm")) {
-                    files.put(StoredData.MEMBER + "/" + name, Files.readAllBytes(file));
+                    files.put(data.getFileName() + "/" + name, Files.readAllBytes(file));
                 }
             }
         }

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -31,6 +32,9 @@ class SurfaceIT {
     /** The metrics that docs/native.md lists as missing. No release has a native executable. */
     private static final String JVM_METRICS =
             "\\w+ metric jvm_(buffer_|classes_|threads_states_|gc_memory_|gc_\\w+_data_size_).*";
+
+    /** The releases share most lines. */
+    private final Set<String> acceptedFlags = new HashSet<>();
 
     private Set<String> commands;
     private FlagProbe flags;
@@ -70,8 +74,10 @@ class SurfaceIT {
     void acceptsFlagsAndVariables(Release release) throws Exception {
         List<String> missing = new ArrayList<>();
         for (String line : read(release, "flags.txt")) {
-            String problem = flags.problem(line);
-            if (!problem.isEmpty()) {
+            String problem = acceptedFlags.contains(line) ? "" : flags.problem(line);
+            if (problem.isEmpty()) {
+                acceptedFlags.add(line);
+            } else {
                 missing.add(line + ": " + problem);
             }
         }
