@@ -1,45 +1,46 @@
 package dev.rollcall.agent.process;
 
 import static org.junit.jupiter.api.Assertions.assertAll;
-import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import japicmp.cmp.JApiCmpArchive;
-import japicmp.cmp.JarArchiveComparator;
-import japicmp.cmp.JarArchiveComparatorOptions;
-import japicmp.filter.JavadocLikePackageFilter;
-import japicmp.model.AccessModifier;
-import japicmp.model.JApiBehavior;
-import japicmp.model.JApiClass;
-import japicmp.model.JApiCompatibility;
-import japicmp.model.JApiCompatibilityChange;
-import japicmp.model.JApiHasAccessModifier;
-import japicmp.model.JApiParameter;
+import dev.rollcall.agent.base.Version;
+import io.vertx.core.json.JsonObject;
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apiguardian.api.API;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Compares the public packages of each release with this build, for source and binary compatibility. The release alone
- * decides which packages are public, so no mark of this build takes one out of the comparison.
- */
+/** Compares the {@link OfferedApi} of each release with this build, for source and binary compatibility. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class JavaApiIT {
     private static final Path DATA = Release.CHECKOUT.resolve("agent/releases/src/test/resources/java-api");
 
+    private final BuiltJars current;
+
+    JavaApiIT() throws Exception {
+        current = new BuiltJars(Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+                .map(entry -> Path.of(entry).toAbsolutePath().normalize())
+                .filter(entry -> entry.toString().endsWith(".jar") && Files.isRegularFile(entry))
+                .toList());
+    }
+
     @ParameterizedTest
     @MethodSource(Release.ALL)
-    void keepsThePublicPackagesOf(Release release) throws IOException {
-        Set<String> breaks = breaks(release);
+    void keepsThePublicPackagesOf(Release release) throws Exception {
+        Set<String> breaks = offeredBy(release).breaksIn(current);
         Path file = DATA.resolve(release.name() + "-exclusions.txt");
         List<String> excluded = Files.exists(file) ? lines(file) : List.of();
         List<String> unexpected =
@@ -57,117 +58,54 @@ class JavaApiIT {
                                 + "\n"));
     }
 
-    /** Each incompatible change, as the member and the kind of change. */
-    private static Set<String> breaks(Release release) throws IOException {
-        List<Path> released = new ArrayList<>(List.of(release.jar()));
-        try (Stream<Path> lib = Files.list(release.jar().resolveSibling("lib"))) {
-            lib.sorted().forEach(released::add);
-        }
-        // The jar of the artifact rollcall-agent is not among the libraries of the agent.
-        Path all = release.tree().resolve("agent/all/target");
-        if (Files.isDirectory(all)) {
-            try (Stream<Path> files = Files.list(all)) {
-                files.filter(JavaApiIT::isOurs).forEach(released::add);
-            }
-        }
-        List<Path> current = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
-                .map(entry -> Path.of(entry).toAbsolutePath().normalize())
-                .filter(Files::isRegularFile)
-                .filter(entry -> entry.toString().endsWith(".jar"))
-                .toList();
-
-        Set<String> packages = publicPackages(release, released);
-        var options = new JarArchiveComparatorOptions();
-        options.setAccessModifier(AccessModifier.PROTECTED);
-        options.setNoAnnotations(true);
-        options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
-        options.setOldClassPath(released.stream().map(Path::toString).toList());
-        options.setNewClassPath(current.stream().map(Path::toString).toList());
-        packages.forEach(name -> options.getFilters().getIncludes().add(new JavadocLikePackageFilter(name, true)));
-
-        Set<String> breaks = new TreeSet<>();
-        Set<String> compared = new TreeSet<>();
-        for (JApiClass type : new JarArchiveComparator(options).compare(archives(released), archives(current))) {
-            if (type.getOldClass().isPresent()) {
-                compared.add(type.getOldClass().get().getPackageName());
-                collect(type, breaks);
-            }
-        }
-        assertTrue(
-                compared.containsAll(packages),
-                "release " + release + " has classes in " + compared + ", but its public packages are " + packages);
-        return breaks;
-    }
-
-    /** The packages that the release marks as public. A release without marks has a list of them. */
-    private static Set<String> publicPackages(Release release, List<Path> jars) throws IOException {
-        Path list = DATA.resolve(release.name() + "-packages.txt");
-        Set<String> packages = new TreeSet<>();
-        if (Files.exists(list)) {
-            packages.addAll(lines(list));
-        } else {
-            PackageMarks.in(jars.stream().filter(JavaApiIT::isOurs).toList()).forEach((name, status) -> {
-                if (status != API.Status.INTERNAL) {
-                    packages.add(name);
-                }
-            });
-        }
-        assertFalse(packages.isEmpty(), "release " + release + " marks no package as public: list them in " + list);
-        return packages;
-    }
-
-    private static void collect(JApiClass type, Set<String> breaks) {
-        String name = type.getFullyQualifiedName();
-        add(name, type, breaks);
-        if (type.getNewClass().isEmpty()) {
-            return;
-        }
-        add(name + " extends", type.getSuperclass(), breaks);
-        type.getInterfaces().forEach(each -> add(name + " implements " + each.getFullyQualifiedName(), each, breaks));
-        visible(type.getFields()).forEach(field -> add(name + "#" + field.getName(), field, breaks));
-        visible(type.getConstructors()).forEach(constructor -> addBehavior(name + "#new", constructor, breaks));
-        visible(type.getMethods()).forEach(method -> {
-            String member = addBehavior(name + "#" + method.getName(), method, breaks);
-            add(member, method.getReturnType(), breaks);
-        });
-    }
-
-    /** Leaves out what the release hides. New members stay: an abstract one breaks implementations. */
-    private static <T extends JApiHasAccessModifier> Stream<T> visible(List<T> members) {
-        return members.stream()
-                .filter(member -> member.getAccessModifier()
-                        .getOldModifier()
-                        .map(old -> old == AccessModifier.PUBLIC || old == AccessModifier.PROTECTED)
-                        .orElse(true));
-    }
-
-    private static String addBehavior(String name, JApiBehavior behavior, Set<String> breaks) {
-        String member = behavior.getParameters().stream()
-                .map(JApiParameter::getType)
-                .collect(Collectors.joining(", ", name + "(", ")"));
-        add(member, behavior, breaks);
-        behavior.getParameters().forEach(parameter -> add(member, parameter, breaks));
-        return member;
-    }
-
-    private static void add(String member, JApiCompatibility element, Set<String> breaks) {
-        for (JApiCompatibilityChange change : element.getCompatibilityChanges()) {
-            if (!change.isBinaryCompatible() || !change.isSourceCompatible()) {
-                breaks.add(member + ": " + change.getType());
+    /** The classes of the starter are internal. An application names its artifact, properties and auto-configurations. */
+    @Test
+    void keepsWhatTheSpringStarterOffers() throws Exception {
+        for (Release release : Release.all()) {
+            if (release.since("0.3.0")) {
+                Set<String> missing = ofStarter(release.tree(), release.version());
+                assertTrue(missing.contains("rollcall.agents java.util.List<java.lang.String>"), missing::toString);
+                missing.removeAll(ofStarter(Release.CHECKOUT, Version.ROLLCALL));
+                assertEquals(Set.of(), missing, "this build lacks what the starter of " + release + " offers");
             }
         }
     }
 
-    /** Our jars as one set, because a class may move from one to another. */
-    private static List<JApiCmpArchive> archives(List<Path> jars) {
-        return jars.stream()
-                .filter(JavaApiIT::isOurs)
-                .map(jar -> new JApiCmpArchive(jar.toFile(), "n.a."))
-                .toList();
+    private static Set<String> ofStarter(Path tree, String version) throws Exception {
+        Path file = tree.resolve("registry/spring/target/rollcall-spring-boot-starter-" + version + ".jar");
+        assertTrue(Files.exists(file), file + " is missing: build it with -Pspring");
+        try (FileSystem jar = FileSystems.newFileSystem(file)) {
+            Set<String> offered = new TreeSet<>(lines(
+                    jar.getPath("META-INF/spring/org.springframework.boot.autoconfigure.AutoConfiguration.imports")));
+            JsonObject metadata =
+                    new JsonObject(Files.readString(jar.getPath("META-INF/spring-configuration-metadata.json")));
+            metadata.getJsonArray("properties").stream()
+                    .map(JsonObject.class::cast)
+                    .forEach(property -> offered.add(property.getString("name") + " " + property.getString("type")));
+            return offered;
+        }
     }
 
-    private static boolean isOurs(Path jar) {
-        return jar.toFile().getName().matches("rollcall.*(?<!-tests|-sources|-javadoc)\\.jar");
+    private static OfferedApi offeredBy(Release release) throws Exception {
+        BuiltJars jars = new BuiltJars(jarsOf(release));
+        Path file = DATA.resolve(release.name() + "-packages.txt");
+        boolean marked = !Files.exists(file);
+        Set<String> listed = marked ? PackageMarks.listedIn(release.tree()).keySet() : new TreeSet<>(lines(file));
+        OfferedApi api = new OfferedApi(jars, name -> marked || listed.contains(name));
+        assertEquals(listed, api.packages(), "the public packages of release " + release + ", and those in its jars");
+        return api;
+    }
+
+    /** The libraries of the agent, and the jar of each module except the examples. */
+    private static List<Path> jarsOf(Release release) throws IOException {
+        Path examples = release.tree().resolve("sidecar-examples");
+        Map<Path, Path> byName = new TreeMap<>();
+        try (Stream<Path> lib = Files.list(release.jar().resolveSibling("lib"));
+                Stream<Path> files = Files.walk(release.tree(), 4)) {
+            Stream.concat(lib, files.filter(BuiltJars::isOurs).filter(jar -> !jar.startsWith(examples)))
+                    .forEach(jar -> byName.putIfAbsent(jar.getFileName(), jar));
+        }
+        return List.copyOf(byName.values());
     }
 
     private static List<String> lines(Path file) throws IOException {

@@ -13,15 +13,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apiguardian.api.API;
 import org.junit.jupiter.api.Test;
 
 /** Every package, generated ones too, says whether it is public, and {@code docs/api.md} says the same. */
 class PackageMarksTest {
-    private static final Pattern ROW = Pattern.compile("(?m)^\\| `(dev\\.rollcall[\\w.]*)` \\| `rollcall[^|]*\\| (.*)");
-
     /** The jars or class directories of the library and the agent. */
     private static final List<Path> MODULES = Stream.of(
                     System.getProperty("java.class.path").split(File.pathSeparator))
@@ -50,12 +47,7 @@ class PackageMarksTest {
 
     @Test
     void theManualListsThePublicPackages() throws IOException {
-        Map<String, API.Status> listed = new TreeMap<>();
-        ROW.matcher(Files.readString(Release.CHECKOUT.resolve("docs/api.md")))
-                .results()
-                .forEach(row -> listed.put(
-                        row.group(1),
-                        row.group(2).startsWith("deprecated") ? API.Status.DEPRECATED : API.Status.STABLE));
+        Map<String, API.Status> listed = PackageMarks.listedIn(Release.CHECKOUT);
         Map<String, API.Status> marked = new TreeMap<>(MARKS);
         marked.values().removeIf(API.Status.INTERNAL::equals);
         assertEquals(marked, listed, "the marks (expected) and the table in docs/api.md differ");
