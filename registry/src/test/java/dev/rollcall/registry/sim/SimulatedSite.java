@@ -79,6 +79,7 @@ final class SimulatedSite {
         final EventLoopExecutor loop = new EventLoopExecutor(vertx, process);
         final EndpointTable table = newTable(link.keyValue());
         final Map<StoreLink, String> connections = new LinkedHashMap<>();
+        final SiteImporters importers;
         final boolean voter;
         boolean withoutRoute;
 
@@ -86,7 +87,7 @@ final class SimulatedSite {
             this.voter = voter;
             OnDemand scope = new OnDemand(() -> !voter, true, Set.of(), null);
             table.onDemand(scope).sites().configure(name, siteBytes, scope);
-            var unused = new SiteImporters(
+            importers = new SiteImporters(
                     loop,
                     link.keyValue(),
                     table,

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.registry.fixture.RetainedHeap;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.LinkState.Phase;
 import dev.rollcall.registry.model.ServiceRules;
@@ -350,6 +351,24 @@ class SitesSimulatorTest {
         assertEquals(List.of("flood"), east.state("west").incomplete());
         assertTrue(east.copies("west").size() < 1_000);
         assertTrue(east.nodes.get(0).table.sites().heapBytes() < east.siteBytes / 2);
+    }
+
+    @Test
+    void importerHoldsWhatItCountsAfterChurn() {
+        SimulatedSite.Node node = east.importerOf("west");
+        RetainedHeap heap = new RetainedHeap(
+                node.importers, Vertx.class, Events.class, SimulatedSite.class, SimulatedStore.class, StoreLink.class);
+        for (int round = 0; round < 5; round++) {
+            String service = "churn" + round;
+            List<String> ids =
+                    IntStream.range(0, 100).mapToObj(number -> "w" + number).toList();
+            ids.forEach(id -> west.set(service, id, PASSING));
+            events.run(5_000);
+            heap.assertWithin(node.importers.heapBytes() + node.table.sites().heapBytes());
+            ids.stream().skip(1).forEach(id -> west.store.keys.delete(InstanceRecord.instanceKey(service, id)));
+            events.run(5_000);
+            heap.assertWithin(node.importers.heapBytes() + node.table.sites().heapBytes());
+        }
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.fixture.RetainedHeap;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Target;
@@ -49,6 +50,28 @@ class TargetsTest {
 
     private void publish(String name, String... ids) {
         Objects.requireNonNull(listeners.get(Labels.of(name))).changed(view(name, ids), false);
+    }
+
+    @Test
+    void holdsWhatItCountsAfterSubscribersHaveComeAndGone() {
+        Targets many = new Targets(Long.MAX_VALUE);
+        RetainedHeap heap = new RetainedHeap(many);
+        ServiceView db = view("db", "primary", "standby");
+        for (int round = 0; round < 5; round++) {
+            List<Subscription> open = new ArrayList<>();
+            for (int i = 0; i < 1_000; i++) {
+                open.add(many.subscribe(
+                        Target.candidates("db?zone=&zone=z" + round + "-" + i),
+                        (service, listener) -> {
+                            listener.changed(db, true);
+                            return () -> {};
+                        },
+                        (target, view, reset) -> {}));
+            }
+            heap.assertWithin(many.bytes());
+            open.stream().skip(10).forEach(Subscription::close);
+            heap.assertWithin(many.bytes());
+        }
     }
 
     @Test
