@@ -24,10 +24,12 @@ final class UnknownVariables {
             "ENDPOINTS",
             "USER",
             "PASSWORD",
-            "TOKEN");
-
-    private static final List<String> TLS_OF_COMMANDS =
-            List.of("CACERT", "CERT", "KEY", "INSECURE_SKIP_TLS_VERIFY", "INSECURE_TRANSPORT");
+            "TOKEN",
+            "CACERT",
+            "CERT",
+            "KEY",
+            "INSECURE_SKIP_TLS_VERIFY",
+            "INSECURE_TRANSPORT");
 
     /** Kubernetes injects these, and {@code *_PORT} with a URL, for each Service of the namespace. */
     private static final Pattern INJECTED =
@@ -75,7 +77,6 @@ final class UnknownVariables {
         }
         String flag = tail.toLowerCase(Locale.ROOT).replace('_', '-');
         return OTHERS.contains(tail)
-                || TLS_OF_COMMANDS.contains(tail)
                 || (!tail.contains("-") && (EtcdFlags.named(flag) != null || EtcdFlags.RENAMED.containsKey(flag)));
     }
 
