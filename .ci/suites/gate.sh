@@ -3,6 +3,8 @@
 # Error Prone sees only what is compiled, so no class of an earlier build may remain.
 verify_all_sources() {
     find . -maxdepth 4 \( -path '*/target/classes' -o -path '*/target/test-classes' \) -prune -exec rm -r {} +
+    # This much work repays the second JIT compiler, which .mvn/jvm.config turns off.
+    export MAVEN_OPTS="-XX:TieredStopAtLevel=4 -XX:ReservedCodeCacheSize=512m ${MAVEN_OPTS:-}"
     verify -Pnative -Dnative.skip '-Derrorprone.excluded=.*/generated-sources/.*'
 }
 

@@ -3,12 +3,10 @@ package dev.rollcall.agent;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.NativeOnly;
-import dev.rollcall.agent.process.Smoke;
 import java.nio.file.Path;
 import java.util.List;
 
 /** Sends the tables of requests to the native executable. */
-@Smoke
 @NativeOnly
 class NativeConformanceIT extends EtcdConformanceTest {
     @Override

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the loads of {@code rollcall bench compare} in minimal sizes. Every row must have figures for both servers. The other
  * rows are in {@link BenchEventsIT} and {@link BenchFootprintIT}, so that they rotate separately.
  */
-@LongTest(seconds = 90, benchmark = true)
+@LongTest
 @JvmOnly("the command bench")
 class BenchCompareIT {
     @Test

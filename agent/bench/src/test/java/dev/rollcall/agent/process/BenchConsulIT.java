@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs Rollcall's side of {@code rollcall bench discovery --consul}, and {@code bench permissions}, in their minimal sizes. */
-@LongTest(seconds = 60, benchmark = true)
+@LongTest
 @JvmOnly("the command bench")
 class BenchConsulIT {
     @Test

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the rows of {@code rollcall bench compare} that measure starts and memory. */
-@LongTest(seconds = 100, benchmark = true)
+@LongTest
 @JvmOnly("the command bench")
 class BenchFootprintIT {
     @Test

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code rollcall bench} against an agent and against etcd. Every load must complete on both. */
-@LongTest(seconds = 75, benchmark = true)
+@LongTest
 @JvmOnly("the command bench")
 class BenchIT {
     private static final List<List<String>> LOADS = List.of(

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code rollcall bench envoy} and {@code bench discovery} in their minimal sizes. */
-@LongTest(seconds = 70, benchmark = true)
+@LongTest
 @JvmOnly("the command bench")
 class BenchXdsIT {
     @Test

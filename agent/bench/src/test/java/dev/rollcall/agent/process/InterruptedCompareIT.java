@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests {@code rollcall bench compare} when a server or the command itself is killed: the existing results must be reported.
  */
-@LongTest(seconds = 25)
+@LongTest
 @JvmOnly("the command bench")
 class InterruptedCompareIT {
     private static final int TIMEOUT_S = 120;

@@ -13,13 +13,4 @@ import org.junit.jupiter.api.Tag;
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("long")
-public @interface LongTest {
-    /** Approximate duration on two cores; of the short form if the class runs {@link #always}. */
-    int seconds();
-
-    /** Whether every CI run includes the class, in the short form that {@link TestBuild#rounds} selects. The others rotate. */
-    boolean always() default false;
-
-    /** Whether the class only tests the tables of benchmarks. It then runs with all long tests, and does not rotate. */
-    boolean benchmark() default false;
-}
+public @interface LongTest {}

@@ -3,20 +3,16 @@ package dev.rollcall.agent.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.rollcall.agent.process.InputProbe.Outcome;
-import dev.rollcall.net.text.Sha256;
 import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,16 +43,9 @@ class AcceptedInputIT {
         assertTrue(problems.isEmpty(), () -> String.join("\n", problems));
     }
 
-    /** Releases do not change, so they take the steps only when those have changed. */
     @Test
     void someReleaseAcceptsEachStep(@TempDir Path directory) throws Exception {
         List<String> steps = steps();
-        String hash = HexFormat.of()
-                .formatHex(Sha256.create().digest(String.join("\n", steps).getBytes(StandardCharsets.UTF_8)));
-        Path confirmed = DATA.resolve("steps.sha256");
-        if (Files.readString(confirmed).strip().equals(hash)) {
-            return;
-        }
         List<String> refused = new ArrayList<>(steps);
         List<Release> releases = Release.all();
         for (int i = releases.size() - 1; i >= 0 && !refused.isEmpty(); i--) {
@@ -65,7 +54,6 @@ class AcceptedInputIT {
             refused.removeIf(step -> Objects.requireNonNull(outcomes.get(step)).succeeded());
         }
         assertEquals(List.of(), refused, "no release accepts these steps, so they test nothing");
-        fail("the releases accept the changed steps: write " + hash + " into " + confirmed);
     }
 
     @Test

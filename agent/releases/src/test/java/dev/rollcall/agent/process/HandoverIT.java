@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restarts the sidecar of a service with one instance, under steady requests through Envoy and the Vert.x gateway. */
-@LongTest(seconds = 70, always = true)
+@LongTest
 class HandoverIT {
     private static final int RESTARTS = 10;
     private static final long PAUSE_MS = 20;

@@ -13,6 +13,7 @@ import dev.rollcall.storage.api.AuthRoleListResponse;
 import dev.rollcall.storage.api.KeyValue;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Follows {@code docs/upgrading.md} from each release to this build and back, under writers and a gateway. */
-@LongTest(seconds = 170, always = true)
+@LongTest
 class RollingUpgradeIT {
     private static final int WRITES = 50;
     private static final int REQUESTS = 10;
@@ -46,8 +47,14 @@ class RollingUpgradeIT {
 
     private record Step(int agent, Path jar) {}
 
+    /** The short form takes only the newest release. */
+    static List<Release> releases() throws IOException {
+        List<Release> all = Release.all();
+        return TestBuild.FULL ? all : List.of(all.get(all.size() - 1));
+    }
+
     @ParameterizedTest
-    @MethodSource(Release.ALL)
+    @MethodSource("releases")
     void upgradesAndGoesBack(Release release, @TempDir Path directory) throws Exception {
         List<Step> steps = steps(release.jar());
         try (TestCluster cluster = new TestCluster(directory);

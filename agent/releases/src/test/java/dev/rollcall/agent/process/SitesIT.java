@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Links a cluster with authentication to the last release behind mutual TLS, and to an etcd. */
-@Smoke
 class SitesIT {
     private final Callers plain = new Callers(null);
     private final List<Integer> ports = TestCluster.ports(5);

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Envoy, gRPC-Java and gRPC's C-core, configured by {@code rollcall xds bootstrap} alone, under steady calls. */
-@LongTest(seconds = 130, always = true)
+@LongTest
 class XdsClientsIT {
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
     private final Map<String, Server> servers = new HashMap<>();

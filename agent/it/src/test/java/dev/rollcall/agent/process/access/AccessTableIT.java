@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestBuild;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.dns.DerivedLabel;
@@ -29,7 +28,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Sends each request of {@code access-table.txt} as each kind of caller to a voter and to client agents. */
-@Smoke
 class AccessTableIT {
     private static final List<String> COLUMNS = List.of("local", "remote", "foreign", "reader", "owner", "root");
     private static final String SECRET = "output-4711";

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that the services {@code web*} keep their endpoints, their checks and their right to register, whatever a {@link
  * NoisyNeighbour} writes. Their keys follow those of the neighbour, so that a list reads them last.
  */
-@LongTest(seconds = 80, always = true)
+@LongTest
 @SuppressWarnings("NullAway.Init")
 class NeighboursIT {
     private static final String WEB = "127.0.0.21";

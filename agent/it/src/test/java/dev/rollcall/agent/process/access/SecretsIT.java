@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what agents do and say when passwords change or certificates do not fit. */
-@LongTest(seconds = 25)
+@LongTest
 class SecretsIT {
     @TempDir
     private Path directory;

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three voters with the certificates of {@code rollcall certs init}, which all clients and members have to present. */
-@LongTest(seconds = 30, always = true)
+@LongTest
 class SecureClusterIT {
     private static final int MEMBERS = 3;
     private static final int WRITES_PER_CONNECTION = 20;

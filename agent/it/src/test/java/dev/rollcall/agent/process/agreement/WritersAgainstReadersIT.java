@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestBuild;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.net.text.Labels;
@@ -66,7 +65,6 @@ class WritersAgainstReadersIT {
     }
 
     @Test
-    @Smoke
     void allAgree(@TempDir Path directory) throws IOException {
         AgentProcess member = AgentProcess.singleVoter("voter", directory);
         int port = TestCluster.ports(1).get(0);

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a client agent whose store is restored, forced to continue, or founded again at one of its addresses. */
-@LongTest(seconds = 40)
+@LongTest
 class AnotherStoreIT {
     private final Vertx vertx = Vertx.vertx();
     private final HttpClient http =

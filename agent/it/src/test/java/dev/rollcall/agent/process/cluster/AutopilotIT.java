@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests with real processes that a cluster keeps three voters by itself, while clients write. */
-@LongTest(seconds = 85, always = true)
+@LongTest
 public class AutopilotIT {
     @TempDir
     @SuppressWarnings("NullAway.Init")

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills voters with SIGKILL at random times: leaders, followers, and all at once. Meanwhile one writer uses each member and
  * one uses a client agent. At the end every acknowledged write must exist on every member.
  */
-@LongTest(seconds = 30, always = true)
+@LongTest
 public class ClusterCrashIT {
     private static final int ROUNDS = Integer.getInteger("crash.rounds", TestBuild.rounds(4, 12));
     private static final long SEED = TestBuild.SEED;

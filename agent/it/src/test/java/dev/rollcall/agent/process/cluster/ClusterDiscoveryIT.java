@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests etcd's discovery protocol, with another cluster as its service. */
-@LongTest(seconds = 5)
+@LongTest
 class ClusterDiscoveryIT {
     @Test
     void votersFindEachOther(@TempDir Path directory) throws Exception {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests recovery after a permanent loss of two of three members. */
-@LongTest(seconds = 25)
+@LongTest
 class ForceNewClusterIT {
     private static final int KEYS = 300;
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Interrupts leaders during forwarded writes. Every write must be applied at most once and according to its response. */
-@LongTest(seconds = 110)
+@LongTest
 class ForwardingIT {
     private static final int WRITERS_EACH = 8;
 

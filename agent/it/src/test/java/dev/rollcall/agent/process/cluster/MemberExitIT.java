@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what clients and other members see when a member is removed or stopped. */
-@LongTest(seconds = 20)
+@LongTest
 class MemberExitIT {
     private static final ByteSequence KEY = bytes("k");
     private static final ByteSequence ELECTION = bytes("e");

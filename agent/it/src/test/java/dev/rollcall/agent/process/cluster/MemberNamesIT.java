@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests DNS names of members that resolve late, change, or have several addresses of which only one works. */
-@LongTest(seconds = 20)
+@LongTest
 class MemberNamesIT {
     private static final String FIRST = "10.9.1.1";
     private static final String SECOND = "10.9.1.2";

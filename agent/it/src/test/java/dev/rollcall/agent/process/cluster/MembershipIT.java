@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests membership changes under load with real processes. */
-@LongTest(seconds = 70)
+@LongTest
 class MembershipIT {
     @TempDir
     @SuppressWarnings("NullAway.Init")

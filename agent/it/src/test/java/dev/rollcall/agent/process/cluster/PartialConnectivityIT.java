@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * connect to a quorum. A stable leader must be elected, terms must stop increasing, and all members connected to the leader
  * must serve requests.
  */
-@LongTest(seconds = 35)
+@LongTest
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PartialConnectivityIT {
     private static final int VOTERS = 5;

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * leader must be elected each time and terms must stop increasing. After the links are restored, all members must have equal
  * state with all acknowledged writes.
  */
-@LongTest(seconds = 50)
+@LongTest
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PartitionIT {
     private static final int VOTERS = 3;

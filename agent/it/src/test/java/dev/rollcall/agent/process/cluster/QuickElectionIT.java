@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Watches that require a leader, as those of Kubernetes do, while the leader crashes. */
-@LongTest(seconds = 40)
+@LongTest
 class QuickElectionIT {
     private final Vertx vertx = Vertx.vertx();
     private final Context loop = vertx.getOrCreateContext();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that lookups work without a quorum, after all voters were killed and one was restarted. */
-@LongTest(seconds = 10)
+@LongTest
 class RestartWithoutQuorumIT {
     private static final int CLIENT = TestCluster.VOTERS;
 

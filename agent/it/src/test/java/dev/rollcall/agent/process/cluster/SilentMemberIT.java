@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests a client agent whose member hangs without closing connections. Leases that are renewed through the agent must not
  * expire, neither the agent's own nor those of other clients.
  */
-@LongTest(seconds = 25)
+@LongTest
 class SilentMemberIT {
     private static final int TTL_S = 2;
     private static final int CLIENT = TestCluster.VOTERS;

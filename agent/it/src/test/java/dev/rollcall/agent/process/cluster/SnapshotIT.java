@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests snapshot transfers. The members' logs are short, so that a restarted member needs a snapshot. */
-@LongTest(seconds = 90)
+@LongTest
 class SnapshotIT {
     private static final int SMALL = 200;
     /** A thousand of these values exceed what a leader sends to an unresponsive follower. */

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Pauses the disk or the process of a leader for longer than the election timeout. After it has been replaced, the old
  * leader must respond to earlier requests with the successor's state or with an error.
  */
-@LongTest(seconds = 90)
+@LongTest
 class StalledLeaderIT {
     private static final long ELECTION_MS = 400;
     private static final long RESPONSE_TIMEOUT_S = 30;

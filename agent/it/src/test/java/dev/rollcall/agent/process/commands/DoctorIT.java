@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code rollcall doctor} on real agents in which something is wrong. */
-@LongTest(seconds = 50)
+@LongTest
 class DoctorIT {
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code rollcall run} and {@code rollcall template} with TLS and a login, which a restart of the member ends. */
-@LongTest(seconds = 20)
+@LongTest
 class RunAndTemplateSecureIT {
     @TempDir
     @SuppressWarnings("NullAway.Init")

@@ -8,7 +8,6 @@ import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.agent.process.SharedVoter;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -31,7 +30,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code rollcall run} through the launcher. The commands are shell scripts; this test listens on their port. */
-@Smoke
 class RunIT {
     /** Prints each signal, and ends when its input does. */
     private static final String SCRIPT = """

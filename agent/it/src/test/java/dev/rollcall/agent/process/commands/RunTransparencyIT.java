@@ -11,7 +11,6 @@ import dev.rollcall.agent.process.JvmOnly;
 import dev.rollcall.agent.process.NativeExecutable;
 import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.agent.process.SharedVoter;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
@@ -32,7 +31,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the programs that Rollcall starts with those that {@code env} and {@code tini} start. */
-@Smoke
 class RunTransparencyIT {
     private static final List<String> CONTAINER =
             List.of("unshare", "--user", "--map-root-user", "--pid", "--fork", "--kill-child");

@@ -9,7 +9,6 @@ import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.DnsAgent;
 import dev.rollcall.agent.process.RunningCommand;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.agent.process.TestCommands;
 import dev.rollcall.net.text.Labels;
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code rollcall template} with an agent, and the example with nginx. */
-@Smoke
 class TemplateIT {
     private static final Path EXAMPLE = Path.of("../../sidecar-examples/nginx").toAbsolutePath();
 

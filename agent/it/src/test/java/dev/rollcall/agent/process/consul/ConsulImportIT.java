@@ -10,7 +10,6 @@ import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.DnsAgent;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.agent.process.TestCommands;
 import dev.rollcall.registry.fixture.Await;
@@ -134,7 +133,6 @@ class ConsulImportIT {
     }
 
     @Test
-    @Smoke
     void copiesKeysWithFlagsBinaryValuesAndOddNames() throws IOException {
         startConsul();
         ok(consul, "PUT /v1/kv/flagged?flags=18446744073709551615 1");

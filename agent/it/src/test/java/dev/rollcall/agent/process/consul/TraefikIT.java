@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs Traefik with the configuration of the example, which has no retries. Only ports are replaced. */
-@LongTest(seconds = 20)
+@LongTest
 class TraefikIT {
     private static final String TAG = "traefik.enable=true";
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs Vault with Consul as its storage and its service registration: on two voters and on a client agent. */
-@LongTest(seconds = 70)
+@LongTest
 class VaultIT {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();

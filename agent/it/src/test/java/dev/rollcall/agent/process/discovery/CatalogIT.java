@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.NativeExecutable;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.AgentIdentity;
@@ -34,8 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests filtered queries on a voter and on a client agent, from building the index to shutdown. */
-@LongTest(seconds = 10)
-@Smoke
+@LongTest
 class CatalogIT {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that local problems of an agent do not change the status of a healthy service. */
-@LongTest(seconds = 15)
+@LongTest
 class CheckTroubleIT {
     private static final int FEW_FILES = 200;
     private static final String INCONCLUSIVE = "rollcall_inconclusive_probes_total";

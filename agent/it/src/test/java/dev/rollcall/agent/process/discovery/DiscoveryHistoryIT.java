@@ -53,7 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three voters, two client agents and a gateway go through kills, pauses, a removed member and a restore. Every list that
  * an agent returns meanwhile is recorded and checked. At the end, all agents, DNS, the gateway and the store agree.
  */
-@LongTest(seconds = 80)
+@LongTest
 class DiscoveryHistoryIT {
     private static final int FAULTS = TestBuild.rounds(2, 8);
     private static final int FAILED = 1;

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests client agents that register a service, with a cluster of voters and with external changes to the store. */
-@LongTest(seconds = 25)
+@LongTest
 class DiscoveryIT {
     private static final String KEYS = "rollcall/instances/";
     private static final int TTL_S = 3;

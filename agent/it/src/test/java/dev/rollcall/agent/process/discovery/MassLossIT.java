@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three agents hang for longer than their TTL while their services run. */
-@LongTest(seconds = 20)
+@LongTest
 class MassLossIT {
     private static final int INSTANCES = 3;
     private static final String LIST = "/v1/services/orders";

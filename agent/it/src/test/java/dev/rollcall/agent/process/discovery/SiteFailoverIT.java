@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Sends steady requests through Envoy at east while its service fails over to west, and while agents, the link and the stores
  * fail. Neither Envoy nor the clients retry, and no request may fail.
  */
-@LongTest(seconds = 90)
+@LongTest
 class SiteFailoverIT {
     private static final String TRAFFIC = ROOT + "/.ci/sites/traffic.py";
     private static final String SIDECAR = "127.0.0.1";

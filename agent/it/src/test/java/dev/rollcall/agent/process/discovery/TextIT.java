@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests non-ASCII text and binary values on the command line of a process without a locale. */
-@LongTest(seconds = 5)
+@LongTest
 class TextIT {
     /** Produces the UTF-8 bytes of {@code Grüße} in the shell, because this JVM may have no locale either. */
     private static final String UMLAUTS = "$(printf 'Gr\\303\\274\\303\\237e')";

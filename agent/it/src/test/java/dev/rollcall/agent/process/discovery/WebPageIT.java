@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Opens the web page of an agent in a browser. Skipped if Chromium is not installed. */
-@LongTest(seconds = 70)
+@LongTest
 class WebPageIT {
     /** Would be bold, and not visible as text, if the page used it as HTML. */
     private static final String MARKUP = "<b>7</b>";

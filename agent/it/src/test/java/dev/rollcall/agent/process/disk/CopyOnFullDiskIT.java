@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests copies of the state that do not fit on the disk: a snapshot from the leader, a saved snapshot and the copy for a
  * defragmentation. The member must continue without the copy, and create it once there is space.
  */
-@LongTest(seconds = 95)
+@LongTest
 class CopyOnFullDiskIT {
     private static final int DISK_MIB = 20;
     private static final int VALUE_BYTES = 60_000;

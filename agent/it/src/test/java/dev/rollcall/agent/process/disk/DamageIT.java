@@ -38,7 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests corrupted, truncated, missing and exchanged files. */
-@LongTest(seconds = 70)
+@LongTest
 class DamageIT {
     private static final int ROUNDS = 1_200;
     private static final String VALUE = "value of key";

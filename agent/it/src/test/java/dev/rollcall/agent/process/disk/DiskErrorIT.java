@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a failing disk: the member must stop with an error message, and have all acknowledged writes after a restart. */
-@LongTest(seconds = 10)
+@LongTest
 class DiskErrorIT {
     @TempDir
     Path directory;

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests members whose disk fills up and gets free space again while they run. */
-@LongTest(seconds = 25)
+@LongTest
 class DiskFullIT {
     private static final int DISK_MIB = 20;
     private static final int OTHER_MIB = 8;

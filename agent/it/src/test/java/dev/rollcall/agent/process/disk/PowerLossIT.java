@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * and a client stores the length of the record when each write is acknowledged. {@link PowerLoss} produces possible disk
  * contents for each step.
  */
-@LongTest(seconds = 70, always = true)
+@LongTest
 public class PowerLossIT {
     private static final int DISK_MIB = 20;
     /** On a disk of this size the WALs are reset every few dozen pages, so the run has many checkpoints. */

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests saving snapshots of a running cluster and restoring new clusters from them. */
-@LongTest(seconds = 20)
+@LongTest
 class SavedSnapshotIT {
     @TempDir
     @SuppressWarnings("NullAway.Init")

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests DNS clients that send malformed packets, open many connections or never read responses. Other clients must be
  * served, and memory must stay bounded.
  */
-@LongTest(seconds = 75)
+@LongTest
 class DnsAbuseIT {
     private static final int INSTANCES = 300;
     private static final int PACKETS_IN_10_MS = 100;

@@ -8,7 +8,6 @@ import com.sun.net.httpserver.HttpServer;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.DnsAgent;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.Vertx;
@@ -37,7 +36,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the DNS server with dig, curl and, as an upstream name server, unbound. Tests are skipped if the program is not
  * installed.
  */
-@Smoke
 class DnsIT {
     private static final int MANY = 200;
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Moves the store of a real Kubernetes API server from etcd to a voter with the 256 MiB of the chart. */
-@LongTest(seconds = 150)
+@LongTest
 class ApiServerIT {
     private static final String MAPS = "/api/v1/namespaces/default/configmaps";
     private static final List<String> RESOURCES = List.of(

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
  * terms and remaining TTLs. Watchers must receive the same events in the same order; their distribution over messages
  * depends on timing and is ignored. {@code -Dtest.seed=} reproduces a run. Skipped if etcd is not installed.
  */
-@LongTest(seconds = 18, always = true)
+@LongTest
 public class EtcdDifferentialIT {
     private static final int STEPS = Integer.getInteger("diff.steps", TestBuild.rounds(1_500, 6_000));
     private static final long SEED = TestBuild.SEED;

@@ -9,7 +9,6 @@ import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.RealEtcd;
-import dev.rollcall.agent.process.Smoke;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -108,7 +107,6 @@ class EtcdExportIT {
     }
 
     @Test
-    @Smoke
     void copiesKeysAndLeasesWithinLimitsOfEtcd() {
         startEtcd("--max-txn-ops=10", "--max-request-bytes=300000");
         call(source, "lease/grant", "{'ID':7,'TTL':600}");

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that all agents return the same history, whichever of them are killed. */
-@LongTest(seconds = 35)
+@LongTest
 class HistoryIT {
     private static final String HISTORY = "/v1/services/orders/history";
 

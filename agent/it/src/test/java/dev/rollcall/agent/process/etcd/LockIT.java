@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests locks at agents in their own processes. */
-@LongTest(seconds = 20)
+@LongTest
 class LockIT {
     private static final ByteSequence LOCK = bytes("l");
 

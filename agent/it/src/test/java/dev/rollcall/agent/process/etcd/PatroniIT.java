@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs Patroni and PostgreSQL with the configuration of the examples, on a cluster of three members. Only names, ports,
  * paths and times are replaced. Skipped if one of them is not installed.
  */
-@LongTest(seconds = 140)
+@LongTest
 class PatroniIT {
     private static final String PASSWORD = "change-me";
     private static final int ROWS = 1_000;

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Sends concurrent valid requests of random size up to every limit to a member with a small heap. The member must survive
  * and always serve another client. Runs for a minute; {@code -Dload.seconds} changes that.
  */
-@LongTest(seconds = 60)
+@LongTest
 class RandomLoadIT {
     private static final int CLIENTS = 16;
     /** Number of responses after which a watch is cancelled. */

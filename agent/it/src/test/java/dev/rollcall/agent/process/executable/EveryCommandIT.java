@@ -11,7 +11,6 @@ import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.NativeOnly;
 import dev.rollcall.agent.process.SharedVoter;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.agent.process.TestCommands;
 import io.vertx.core.json.Json;
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs each command that has a man page, in a cluster with mutual TLS and JSON Web Tokens. */
-@Smoke
 @NativeOnly
 class EveryCommandIT {
     private final Path directory;

@@ -10,7 +10,6 @@ import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.NativeOnly;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.ServerReflectionRequest;
@@ -42,7 +41,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Calls what the access table has only one row for, or none: gRPC methods, the paths of the JSON API, and the files of the page. */
-@Smoke
 @NativeOnly
 @SuppressWarnings("NullAway.Init")
 class EveryMethodIT {

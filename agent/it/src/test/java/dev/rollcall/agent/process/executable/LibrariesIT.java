@@ -7,7 +7,6 @@ import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.NativeOnly;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
@@ -27,7 +26,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Uses the options for which a library loads classes by name: algorithms, protocols and formats. */
-@Smoke
 @NativeOnly
 class LibrariesIT {
     private final Path directory;

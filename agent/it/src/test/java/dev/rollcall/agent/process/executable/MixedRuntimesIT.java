@@ -10,7 +10,6 @@ import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.NativeExecutable;
 import dev.rollcall.agent.process.NativeOnly;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
@@ -23,7 +22,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the native executable and the JVM share data directories and clusters. */
-@Smoke
 @NativeOnly
 class MixedRuntimesIT {
     private final Callers callers = new Callers(null);

@@ -10,7 +10,6 @@ import dev.rollcall.agent.process.MemoryGroup;
 import dev.rollcall.agent.process.NativeOnly;
 import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.agent.process.SharedVoter;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
@@ -26,7 +25,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that the native executable does by itself what the launcher script does for a JVM. */
-@Smoke
 @NativeOnly
 class WithoutLauncherIT {
     private static final String TEXT = "Gr\u00fc\u00dfe\u20ac";

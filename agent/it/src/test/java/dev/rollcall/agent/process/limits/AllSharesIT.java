@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Fills the lasting shares of a voter with 256 MiB until it refuses more, and then sends requests through every API. */
-@LongTest(seconds = 50)
+@LongTest
 @SuppressWarnings("NullAway.Init")
 class AllSharesIT {
     private static final int SERVICES = 200;

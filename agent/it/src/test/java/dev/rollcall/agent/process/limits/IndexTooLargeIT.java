@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A member whose heap cannot hold the index exits, and names a heap that can. */
-@LongTest(seconds = 45)
+@LongTest
 class IndexTooLargeIT {
     private static final int KEYS = 5_000;
     private static final Pattern ADVICE = Pattern.compile("does not fit the heap.*(-Xmx\\d+m)");

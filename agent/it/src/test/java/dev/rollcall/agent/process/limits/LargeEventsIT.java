@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests event streams over HTTP/2 and TLS whose lists are larger than the flow-control window, and change while they are sent. */
-@LongTest(seconds = 15)
+@LongTest
 class LargeEventsIT {
     private static final int ROUNDS = 5;
     private static final int INSTANCES = 14;

@@ -79,7 +79,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Responses that are larger than the heaps of a voter with 256 MiB and of a client agent with 96 MiB. */
-@LongTest(seconds = 90)
+@LongTest
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @SuppressWarnings("NullAway.Init")
 class LargeRangeIT {

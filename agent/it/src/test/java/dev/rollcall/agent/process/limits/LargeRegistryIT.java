@@ -55,7 +55,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Client agents beside a registry that they do not hold, and voters at their capacity. */
-@LongTest(seconds = 90)
+@LongTest
 @Timeout(300)
 @SuppressWarnings("NullAway.Init")
 class LargeRegistryIT {

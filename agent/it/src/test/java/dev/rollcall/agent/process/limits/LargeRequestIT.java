@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests requests of the maximum size, which must also fit into peer messages, logs and responses. */
-@LongTest(seconds = 20)
+@LongTest
 class LargeRequestIT {
     private static final int VALUE_BYTES = 17 << 20;
     private static final int REQUEST_BYTES = VALUE_BYTES + 100;

@@ -11,7 +11,6 @@ import dev.rollcall.agent.process.LimitedAgent;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.MemoryGroup;
 import dev.rollcall.agent.process.NativeExecutable;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.PutRequest;
@@ -33,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Tests that the whole process of an agent, not only its heap, stays within a container's memory limit under large values. If
  * no cgroup can be created, the JVM gets the limit as an option and the process's memory is measured.
  */
-@LongTest(seconds = 145)
+@LongTest
 class MemoryLimitIT {
     private static final long START_S = 240;
     private static final int ROUNDS = 3;
@@ -55,7 +54,6 @@ class MemoryLimitIT {
 
     @ParameterizedTest
     @MethodSource("archives")
-    @Smoke
     void clientAgentStaysWithinLimitUnderLargeValues(boolean archived) throws Exception {
         InstalledCopy copy = installation(archived);
         List<Integer> ports = TestCluster.ports(3);

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the restart and the snapshot transfer of members with a million keys. */
-@LongTest(seconds = 105)
+@LongTest
 class MillionKeysIT {
     private static final int KEYS = 1_000_000;
     private static final int KEYS_OF_A_TXN = 100;

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Overloads a voter that has a small heap. It must stay alive and leader, limit its memory, serve a well-behaved client, and
  * release all resources afterwards.
  */
-@LongTest(seconds = 185)
+@LongTest
 class OverloadIT {
     private static final int HEAP_MIB = 256;
     private static final int RESIDENT_MIB = 512;

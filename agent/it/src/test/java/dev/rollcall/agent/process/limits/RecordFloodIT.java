@@ -59,7 +59,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that no registration, record or query ends a small client agent or a voter with 256 MiB, or fails a probe. */
-@LongTest(seconds = 200)
+@LongTest
 @SuppressWarnings("NullAway.Init")
 class RecordFloodIT {
     private static final String REGISTER = "/v1/agent/service/register";

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Adds voters to the Helm chart with the manual's command, and runs the stored pods with TLS in the order of a rolling update. */
-@LongTest(seconds = 90)
+@LongTest
 class ChartGrowthIT {
     private final Path directory;
     private final PodNetwork network;

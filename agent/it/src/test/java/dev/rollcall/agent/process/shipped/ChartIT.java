@@ -36,7 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Installs the Helm chart in a Kubernetes API server, and runs the containers that it has stored as processes. */
-@LongTest(seconds = 55, always = true)
+@LongTest
 class ChartIT {
     private static final String CORE = "/api/v1/namespaces/default/";
     private static final String APPS = "/apis/apps/v1/namespaces/default/";

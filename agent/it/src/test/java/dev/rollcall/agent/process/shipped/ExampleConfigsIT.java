@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs HAProxy, nginx and Prometheus with the configurations of the examples and of docs/integrations.md. Only ports
  * are replaced. Tests are skipped if the program is not installed.
  */
-@LongTest(seconds = 25)
+@LongTest
 class ExampleConfigsIT {
     private static final Path EXAMPLES = Path.of("../../sidecar-examples");
 

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs each gateway file under requests, beside an agent with authentication. Only addresses are replaced. */
-@LongTest(seconds = 45, always = true)
+@LongTest
 class GatewayFilesIT {
     private static final String PRINTED = "xds bootstrap envoy";
     private static final String HOST = "Host: web";

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 
 /** Sends pods through the admission policies of the chart and through its template, and compares the results. */
-@LongTest(seconds = 30, always = true)
+@LongTest
 @SuppressWarnings("NullAway.Init")
 class InjectionIT {
     private static final String PODS = "/api/v1/namespaces/default/pods";

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the voters of the Helm chart with TLS, with the variables and the probe of its manifest and the names of Kubernetes. */
-@LongTest(seconds = 60)
+@LongTest
 class KubernetesIT {
     private static final int VOTERS = 3;
     private static final Path MANIFEST = Path.of("../../deploy/kubernetes/rollcall.yaml");

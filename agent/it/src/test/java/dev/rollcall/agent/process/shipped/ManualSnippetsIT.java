@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the configurations in the manual as they are printed, in a network with its own name server. */
-@LongTest(seconds = 30, always = true)
+@LongTest
 class ManualSnippetsIT {
     private static final String AGENT = "http://127.0.0.1:2379";
 

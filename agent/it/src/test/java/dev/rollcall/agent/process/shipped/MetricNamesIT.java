@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Smoke;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import java.io.IOException;
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a voter has all metrics of etcd, except those that {@code docs/compatibility.md} lists. */
-@Smoke
 class MetricNamesIT {
     /** Metrics of etcd 3.7.1, without those of the Go runtime. */
     private static final String NAMES = """

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs Prometheus with the scrape jobs for Kubernetes and the alert rules, and brings about the cause of each alert. Only times are
  * replaced, which alerts.test.yaml tests.
  */
-@LongTest(seconds = 50, always = true)
+@LongTest
 class MonitoringIT {
     private static final String FIRST = "http://10.9.1.1:2379";
     private static final String SECOND = "http://10.9.1.2:2379";

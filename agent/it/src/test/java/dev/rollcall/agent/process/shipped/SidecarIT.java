@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Installs the chart with TLS, users, DNS and backups. Real controllers create the pods, in a namespace with the level
  * {@code restricted}. The test does the work of the kubelet: it sets their status, and runs containers and hooks as processes.
  */
-@LongTest(seconds = 70)
+@LongTest
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @SuppressWarnings("NullAway.Init")
 class SidecarIT {

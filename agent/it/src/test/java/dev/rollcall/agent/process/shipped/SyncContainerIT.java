@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the containers of the chart's Job and of its sync, with their certificates, passwords and Roles. */
-@LongTest(seconds = 35)
+@LongTest
 @JvmOnly("the sync")
 class SyncContainerIT {
     private static final String CORE = "/api/v1/namespaces/default/";

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 
 /** Runs {@code rollcall kubernetes sync} between a real API server and a voter. The test stands in for the kubelet. */
-@LongTest(seconds = 150, always = true)
+@LongTest
 class SyncIT {
     private static final String PODS = "/api/v1/namespaces/default/pods";
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Syncs 1,000 and 10,000 endpoints with the memory of the chart's container, and prints the figures of {@code BENCHMARKS.md}. */
-@LongTest(seconds = 90)
+@LongTest
 class SyncScaleIT {
     private static final int CHANGES = Integer.getInteger("sync.changes", 50);
 

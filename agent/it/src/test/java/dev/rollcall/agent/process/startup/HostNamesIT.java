@@ -7,7 +7,6 @@ import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
@@ -32,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests host names that are not valid in URIs, such as {@code my_app_1} in Docker Compose. The agents use their own {@code
  * /etc/hosts}, which changes while they run.
  */
-@LongTest(seconds = 20)
+@LongTest
 class HostNamesIT {
     private static final int VOTERS = 3;
     private static final List<Integer> PORTS = TestCluster.ports(2 * VOTERS + 1);
@@ -84,7 +83,6 @@ class HostNamesIT {
     }
 
     @Test
-    @Smoke
     void resolvesNamesThatAppearAndChange() throws Exception {
         List<String> members = new ArrayList<>();
         List<String> endpoints = new ArrayList<>();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the user's JVM options override and never contradict those of the launcher. */
-@LongTest(seconds = 8)
+@LongTest
 @JvmOnly("the options of HotSpot")
 class JvmOptionsIT {
     /** Prevents the creation of AppCDS archives, and prints the effective JVM flags. */

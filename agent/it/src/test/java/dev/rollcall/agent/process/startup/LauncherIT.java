@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the launcher and its AppCDS archives. */
-@LongTest(seconds = 90)
+@LongTest
 @JvmOnly("AppCDS archives")
 class LauncherIT {
     private static final String READY = "ready to serve client requests";

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.InstalledCopy;
 import dev.rollcall.agent.process.JvmOnly;
-import dev.rollcall.agent.process.Smoke;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
 import java.nio.file.Files;
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests signals to the launcher, also as process 1 of a container, for which the kernel has no default signal actions. */
-@Smoke
 class LauncherSignalsIT {
     private static final List<String> CONTAINER =
             List.of("unshare", "--user", "--map-root-user", "--pid", "--fork", "--kill-child", "--mount-proc");

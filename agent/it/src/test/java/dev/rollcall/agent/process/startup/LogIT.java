@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a blocked log reader does not affect an agent, and that an outage causes few log lines. */
-@LongTest(seconds = 30)
+@LongTest
 class LogIT {
     private static final int TTL_S = 3;
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests starts that must fail: exit code 2 for invalid flags and configuration files, 1 for other errors, and one line that
  * tells the operator what to do. Existing data must not change.
  */
-@LongTest(seconds = 15)
+@LongTest
 class StartErrorsIT {
     private static final int USAGE = 2;
     private static final int FAILURE = 1;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code --listen-client-urls} with {@code unix:///path} and {@code unixs:///path}. */
-@LongTest(seconds = 10)
+@LongTest
 class UnixSocketIT {
     @TempDir
     @SuppressWarnings("NullAway.Init")
