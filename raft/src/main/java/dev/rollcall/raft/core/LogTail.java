@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 final class LogTail {
     private static final int CAPACITY_MIN = 64;
 
+    /** The heap of an entry's objects and of its slot, beyond {@link Entry#sizeBytes}. */
+    private static final long OBJECT_BYTES = 56;
+
     private @Nullable Entry[] ring = new Entry[CAPACITY_MIN];
     /** For each slot, the total size of all entries appended up to and including the entry in this slot. */
     private long[] bytesThrough = new long[CAPACITY_MIN];
@@ -65,7 +68,7 @@ final class LogTail {
 
     /** Evicts entries from the front, at most up to {@code through}, while more than {@code keepBytes} are held. */
     void evict(long through, long keepBytes) {
-        while (size > 0 && first <= through && bytes() > keepBytes) {
+        while (size > 0 && first <= through && bytes() + OBJECT_BYTES * size > keepBytes) {
             bytesBefore = bytesThrough(first);
             ring[slot(first)] = null;
             first++;
