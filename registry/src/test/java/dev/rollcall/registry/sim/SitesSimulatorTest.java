@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.RetainedHeap;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.LinkState.Phase;
@@ -357,7 +358,13 @@ class SitesSimulatorTest {
     void importerHoldsWhatItCountsAfterChurn() {
         SimulatedSite.Node node = east.importerOf("west");
         RetainedHeap heap = new RetainedHeap(
-                node.importers, Vertx.class, Events.class, SimulatedSite.class, SimulatedStore.class, StoreLink.class);
+                node.importers,
+                Vertx.class,
+                Events.class,
+                SimulatedSite.class,
+                SimulatedStore.class,
+                InMemoryKeyValue.class,
+                StoreLink.class);
         for (int round = 0; round < 5; round++) {
             String service = "churn" + round;
             List<String> ids =

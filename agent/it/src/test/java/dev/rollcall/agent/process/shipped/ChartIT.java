@@ -147,7 +147,7 @@ class ChartIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"0.1.0, '{}'", "0.2.0, 'auth: {enabled: true, services: [a, b]}'"})
+    @CsvSource({"0.1.0, '{}'", "0.2.0, 'auth: {enabled: true, services: [a, b]}'", "0.3.0, '{}'"})
     void upgradesTheChartOfARelease(String version, String values) throws Exception {
         assumeTrue(Files.exists(Shipped.ROOT.resolve(".git")), "the sources are not in Git: run this in a clone");
         String commit = Shipped.file(".ci/releases").replaceFirst("(?s).*\n(\\w+) " + version + "\n.*", "$1");
