@@ -63,6 +63,8 @@
     <grpc.version>1.85.1</grpc.version>
     <!-- Overridden on the command line to pass JVM flags to forked tests. -->
     <test.jvmArgs />
+    <!-- Huge pages save CPU time in a virtual machine. Only Linux has that option, which .mvn/jvm.config also sets. -->
+    <test.heap>-XX:+UseSerialGC -Xmx1g -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.heap>
     <!-- Unit tests are too short for the second JIT compiler: without it they need half of the CPU time. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <!-- The one seed of all random tests. Only the suite "explore" changes it. -->
@@ -75,7 +77,7 @@
     <sim.runs>4</sim.runs>
     <!-- Warnings are errors; -Dwarnings.fail=-g turns that off while working. -->
     <warnings.fail>-Werror</warnings.fail>
-    <!-- Error Prone takes two thirds of a compilation. It checks the tests in the gate and with -Pfull. -->
+    <!-- Error Prone takes two thirds of a compilation. It checks changed tests in the gate, and all with -Pfull. -->
     <errorprone.excluded>.*/(generated-sources|src/test)/.*</errorprone.excluded>
   </properties>
 
@@ -574,7 +576,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.6</version>
           <configuration>
-            <argLine>-XX:+UseSerialGC -Xmx1g ${test.jit} ${test.jvmArgs}</argLine>
+            <argLine>${test.heap} ${test.jit} ${test.jvmArgs}</argLine>
             <excludedGroups>${test.excluded}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
@@ -591,7 +593,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.5.6</version>
           <configuration>
-            <argLine>-XX:+UseSerialGC -Xmx1g ${test.jvmArgs}</argLine>
+            <argLine>${test.heap} ${test.jvmArgs}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <test.seed>${test.seed}</test.seed>
@@ -606,7 +608,7 @@
                 <goal>integration-test</goal>
               </goals>
               <configuration>
-                <argLine>-XX:+UseSerialGC -Xmx1g ${test.jit} ${test.jvmArgs}</argLine>
+                <argLine>${test.heap} ${test.jit} ${test.jvmArgs}</argLine>
                 <excludedGroups>long</excludedGroups>
                 <forkCount>2</forkCount>
               </configuration>
@@ -832,6 +834,7 @@
         <enforcer.skip>true</enforcer.skip>
         <protobuf.skip>true</protobuf.skip>
         <maven.antrun.skip>true</maven.antrun.skip>
+        <maven.clean.skip>true</maven.clean.skip>
         <mdep.skip>true</mdep.skip>
         <spotless.check.skip>true</spotless.check.skip>
       </properties>

@@ -14,7 +14,7 @@ verify() {
     local output status=0
     output=$(mktemp)
     mvn -B verify -Dmaven.test.failure.ignore "$@" 2>&1 | tee "$output" || status=$?
-    ! grep -aqE '^\[ERROR\] (Tests run: |There (are test failures|was a timeout|was an error))' "$output" || status=1
+    ! grep -aq '^\[ERROR]' "$output" || status=1
     rm "$output"
     return "$status"
 }
@@ -27,6 +27,9 @@ compile() {
     [ -f "$last_module" ] || stop "the build has failed"
     has_jars=true
 }
+
+# Error Prone sees only what is compiled, so no class of an earlier build may remain for it.
+delete_classes() { find . -maxdepth 4 \( -path '*/target/classes' -o -path '*/target/test-classes' \) -prune -exec rm -r {} +; }
 
 # Builds without the checks and the tests that the gate has.
 build() {

@@ -3,3 +3,4 @@
 build
 step tests process_tests features -Pfull
 step hosts .ci/hosts-check
+step tutorial .ci/tutorial-check

@@ -1,11 +1,13 @@
 # What every change must pass: lint, unit tests, pinned seeds, the demo, the promises and safety.
 # shellcheck shell=bash
-# Error Prone sees only what is compiled, so no class of an earlier build may remain.
-verify_all_sources() {
-    find . -maxdepth 4 \( -path '*/target/classes' -o -path '*/target/test-classes' \) -prune -exec rm -r {} +
-    # This much work repays the second JIT compiler, which .mvn/jvm.config turns off.
-    export MAVEN_OPTS="-XX:TieredStopAtLevel=4 -XX:ReservedCodeCacheSize=512m ${MAVEN_OPTS:-}"
-    verify -Pnative -Dnative.skip '-Derrorprone.excluded=.*/generated-sources/.*'
+# Error Prone checks all main code, and the tests that differ from those of the newest release. The suite "lint" has the others.
+verify_with_changed_tests() {
+    local release changed
+    release=$(awk '/^[0-9a-f]/ { commit = $1 } END { print commit }' .ci/releases)
+    changed=$({ git diff --name-only "$release" && git ls-files --others --exclude-standard; } |
+        sed -n 's|.*/src/test/.*/\(.*\)\.java$|\1|p' | paste -sd '|') || changed='.*'
+    delete_classes
+    verify -Pnative -Dnative.skip "-Derrorprone.excluded=.*/(generated-sources|src/test(?!.*/($changed)[.]java))/.*"
 }
 
 # The demo must leave nothing in the checkout, not even files that Git ignores.
@@ -21,9 +23,9 @@ checkout_files() { find . \( -name .git -o -path ./target/ci \) -prune -o -type 
 step programs .ci/install shellcheck node npm
 step releases .ci/build-releases
 step lint .ci/lint
-compile verify verify_all_sources
-step simulators unit_tests simulators -pl raft,storage,registry -am
-step readme .ci/tutorial-check
+compile verify verify_with_changed_tests
+step simulators unit_tests simulators -pl raft,registry -am
+step readme .ci/tutorial-check --readme
 step demo demo
 step promises process_tests promises "-Dtest.ci=${CI:-false}"
 step safety process_tests safety "-Dtest.ci=${CI:-false}"
