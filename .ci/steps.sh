@@ -13,6 +13,8 @@ has_executable=false
 verify() {
     local output status=0
     output=$(mktemp)
+    # Failsafe would report the failures of an earlier step again.
+    rm -f ./*/{,*/}target/failsafe-reports/failsafe-summary.xml
     mvn -B verify -Dmaven.test.failure.ignore "$@" 2>&1 | tee "$output" || status=$?
     ! grep -aq '^\[ERROR]' "$output" || status=1
     rm "$output"
