@@ -72,7 +72,12 @@ class LogWriterTest {
         }
         assertTrue(new String(read, StandardCharsets.UTF_8).stripTrailing().endsWith("the error"));
         assertTrue(writer.flush());
-        assertEquals(dropped, reports.poll(30, TimeUnit.SECONDS));
+        // A writer that was still filling the pipe has reported some of them already.
+        long reported = 0;
+        while (reported < dropped) {
+            reported += reports.take();
+        }
+        assertEquals(dropped, reported);
     }
 
     @Test
