@@ -3,12 +3,12 @@ package dev.rollcall.registry.check;
 import dev.rollcall.net.text.CallerEnvironment;
 import java.io.File;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -40,13 +40,16 @@ record ProcessTree(Process root, String marker) {
      * Kills all processes that still run. New processes are examined as soon as they exist, because a process can start
      * another one and exit before a look at the whole list finds it.
      *
-     * @param exited whether the root has exited; what it has left behind has higher process ids
+     * @param exited whether the root has exited; only newer processes can be what it has left behind
      */
     void kill(boolean exited) throws InterruptedException {
         root.descendants().forEach(ProcessHandle::destroyForcibly);
         root.destroyForcibly();
         long next = lastPid() + 1;
-        boolean found = killListed(exited ? root.pid() : 0);
+        boolean found = killListed(exited);
+        for (long last = lastPid(); next <= last; next++) {
+            found |= killIfMarked(next, true);
+        }
         if (exited && !found) {
             return;
         }
@@ -54,10 +57,10 @@ record ProcessTree(Process root, String marker) {
         for (int round = 0; round < MAX_ROUNDS && quiet < 2; round++) {
             found = false;
             for (long last = lastPid(); next <= last; next++) {
-                found |= killIfMarked(next);
+                found |= killIfMarked(next, true);
             }
-            // Finds those that had no environment yet, and all if the ids have started again at 1.
-            found |= killListed(0);
+            // Finds those that have not ended yet, and all if the ids have started again at 1.
+            found |= killListed(false);
             next = Math.min(next, lastPid() + 1);
             quiet = found ? 0 : quiet + 1;
             if (quiet == 1) {
@@ -79,12 +82,15 @@ record ProcessTree(Process root, String marker) {
         }
     }
 
-    private boolean killListed(long firstPid) {
+    private boolean killListed(boolean onlyNewer) throws InterruptedException {
+        long last = lastPid();
         boolean found = false;
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(PROC, "[0-9]*")) {
             for (Path entry : entries) {
                 long pid = Long.parseLong(entry.getFileName().toString());
-                found |= pid >= firstPid && killIfMarked(pid);
+                // Ids start again at 1. A sandbox may not tell the last one.
+                boolean newer = last < root.pid() ? pid >= root.pid() || pid <= last : pid >= root.pid() && pid <= last;
+                found |= (newer || !onlyNewer) && killIfMarked(pid, newer);
             }
         } catch (IOException | DirectoryIteratorException | NumberFormatException withoutProc) {
             // The descendants must do.
@@ -92,22 +98,17 @@ record ProcessTree(Process root, String marker) {
         return found;
     }
 
-    private boolean killIfMarked(long pid) {
-        if (!isMarked(pid)) {
+    /** Waits only for processes that are newer than the root, so that no other one can delay each check. */
+    private boolean killIfMarked(long pid, boolean newer) throws InterruptedException {
+        Path process = PROC.resolve(Long.toString(pid));
+        if (!ProcessEnvironment.contains(process, marker, newer)) {
             return false;
         }
         // Tested again: the handle stands for one process, also if its id is reused later.
-        ProcessHandle.of(pid).filter(handle -> isMarked(pid)).ifPresent(ProcessHandle::destroyForcibly);
-        return true;
-    }
-
-    private boolean isMarked(long pid) {
-        try {
-            byte[] environment = Files.readAllBytes(PROC.resolve(pid + "/environ"));
-            return new String(environment, StandardCharsets.ISO_8859_1).contains(marker);
-        } catch (IOException gone) {
-            // It has exited, or belongs to another user.
-            return false;
+        Optional<ProcessHandle> handle = ProcessHandle.of(pid);
+        if (ProcessEnvironment.contains(process, marker, true)) {
+            handle.ifPresent(ProcessHandle::destroyForcibly);
         }
+        return true;
     }
 }

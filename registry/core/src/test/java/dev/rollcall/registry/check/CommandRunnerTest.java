@@ -14,8 +14,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 
 class CommandRunnerTest {
@@ -68,6 +70,18 @@ class CommandRunnerTest {
     void killsWhatCommandLeavesBehind() throws IOException {
         assertEquals(Outcome.PASS, run("setsid sh -c 'yes " + id + "' & exit 0").outcome());
         assertEquals(List.of(), survivors());
+    }
+
+    /** A process has no environment while it loads a program, and this one does little else. */
+    @RepeatedTest(40)
+    void killsWhatIsLoadingAnotherProgram() {
+        String script = """
+                export AGAIN='[ $0 = 2000 ] || exec sh -c "$AGAIN" $(($0 + 1))'
+                sh -c "$AGAIN" 0 &
+                echo $!""";
+        Optional<ProcessHandle> left =
+                ProcessHandle.of(Long.parseLong(run(script).output()));
+        assertEquals(Optional.empty(), left.flatMap(process -> process.info().command()));
     }
 
     @Test
