@@ -17,6 +17,7 @@ import dev.rollcall.agent.etcd.rpc.RecordedResponses;
 import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.grpc.GrpcServer;
+import dev.rollcall.registry.fixture.FreePorts;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
@@ -68,8 +69,8 @@ class UpstreamTest {
 
     /** Two servers with the same store. */
     private final class Pair {
-        final GrpcServer portOne = server.serve(one);
-        final GrpcServer portTwo = server.serve(two);
+        final GrpcServer portOne = server.serve(one, FreePorts.next(), ConnectionLimits.DEFAULT);
+        final GrpcServer portTwo = server.serve(two, FreePorts.next(), ConnectionLimits.DEFAULT);
         final Upstream upstream = upstream(ServerFixture.endpoint(portOne), ServerFixture.endpoint(portTwo));
 
         MemoryBackend used() {
@@ -259,8 +260,8 @@ class UpstreamTest {
     }
 
     @Test
-    void errorNamesUnreachableEndpoints() throws IOException {
-        Endpoint dead = new Endpoint("127.0.0.1", freePort());
+    void errorNamesUnreachableEndpoints() {
+        Endpoint dead = new Endpoint("127.0.0.1", FreePorts.next());
         Upstream upstream = upstream(dead);
         EtcdException error = server.error(() -> unary(upstream, EtcdMethod.PUT, put()));
         assertEquals(14, error.code());
@@ -269,8 +270,8 @@ class UpstreamTest {
     }
 
     @Test
-    void usesRecoveredEndpoint() throws IOException {
-        int port = freePort();
+    void usesRecoveredEndpoint() {
+        int port = FreePorts.next();
         Upstream upstream = upstream(new Endpoint("127.0.0.1", port));
         assertEquals(
                 14, server.error(() -> unary(upstream, EtcdMethod.PUT, put())).code());
@@ -562,11 +563,5 @@ class UpstreamTest {
 
     private static RangeRequest get() {
         return RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
     }
 }

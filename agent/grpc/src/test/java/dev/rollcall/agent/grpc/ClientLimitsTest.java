@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -205,9 +206,8 @@ class ClientLimitsTest {
         int port = serve(100, 1_000, 20 * PAGE_BYTES);
         ClientMemoryLimiter memory = server.memory();
         try (RawConnection silent = new RawConnection(port, 0)) {
-            for (int i = 0; i < 30; i++) {
-                silent.send(HEADERS, END_HEADERS | END_STREAM, 2 * i + 1, silent.block(get()));
-            }
+            silent.sendRepeatedly(
+                    30, i -> RawConnection.frame(HEADERS, END_HEADERS | END_STREAM, 2 * i + 1, silent.block(get())));
             server.until("a request is refused", () -> memory.refusedCalls() > 0);
             assertTrue(memory.heldBytes() <= 16 * PAGE_BYTES, () -> memory.heldBytes() + " bytes are held");
             server.until("the connection is closed", () -> memory.closedConnections() == 1);
@@ -301,12 +301,15 @@ class ClientLimitsTest {
     /** A request reserves the memory of its largest body when it begins. */
     @Test
     void incompletePlainRequestsHoldMemory() throws Exception {
-        plain = request -> request.body().onSuccess(body -> request.response().end());
+        AtomicLong held = new AtomicLong();
+        plain = request -> {
+            held.set(server.memory().heldBytes());
+            request.body().onSuccess(body -> request.response().end());
+        };
         int port = serve(100, 1_000, 8 * BODY_BYTES);
         try (RawConnection silent = new RawConnection(port, 0)) {
-            for (int id = 1; id <= 39; id += 2) {
-                silent.send(HEADERS, END_HEADERS, id, silent.block(get().method("POST")));
-            }
+            silent.sendRepeatedly(
+                    20, i -> RawConnection.frame(HEADERS, END_HEADERS, 2 * i + 1, silent.block(get().method("POST"))));
             Set<Integer> refused = new HashSet<>();
             Set<Integer> reset = new HashSet<>();
             while (reset.size() < 12) {
@@ -319,7 +322,8 @@ class ClientLimitsTest {
                 }
             }
             assertEquals(refused, reset);
-            assertEquals(8 * BODY_BYTES, server.memory().heldBytes());
+            assertEquals(8 * BODY_BYTES, held.get());
+            assertTrue(server.memory().heldBytes() <= held.get(), "refused requests hold memory");
             server.until("the connection is closed", () -> server.memory().closedConnections() > 0);
         }
         server.until("all memory is released", this::isAllReleased);
@@ -329,17 +333,16 @@ class ClientLimitsTest {
     /** HPACK encodes a repeated header in a few bytes, but each request holds all of it. */
     @Test
     void longHeadersOfPlainRequestsHoldMemory() throws Exception {
-        plain = request -> {};
+        AtomicLong held = new AtomicLong();
+        plain = request -> held.set(server.memory().heldBytes());
         int port = serve(100, 1_000, 100_000);
         try (RawConnection client = new RawConnection(port, 0)) {
             Http2Headers headers = get().set("x-long", "l".repeat(10_000));
-            for (int id = 1; id <= 19; id += 2) {
-                client.send(HEADERS, END_HEADERS | END_STREAM, id, client.block(headers));
-            }
+            client.sendRepeatedly(
+                    10, i -> RawConnection.frame(HEADERS, END_HEADERS | END_STREAM, 2 * i + 1, client.block(headers)));
             assertEquals(
                     "503", String.valueOf(client.headers(client.next(HEADERS)).status()));
-            assertTrue(
-                    server.memory().heldBytes() >= 70_000, () -> server.memory().heldBytes() + " bytes are held");
+            assertTrue(held.get() >= 70_000, () -> held + " bytes are held");
         }
         server.until("all memory is released", this::isAllReleased);
     }

@@ -1,6 +1,5 @@
 package dev.rollcall.agent.grpc;
 
-import static dev.rollcall.agent.grpc.RawConnection.exchange;
 import static io.netty.handler.codec.http2.Http2Flags.ACK;
 import static io.netty.handler.codec.http2.Http2Flags.END_HEADERS;
 import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
@@ -30,7 +29,7 @@ class ConnectionTimeoutsTest {
     private static final int GET_FLAGS = END_HEADERS | END_STREAM;
     private static final int TIMEOUT_MS = 30_000;
 
-    private final TestServer server = new TestServer().http(ConnectionTimeoutsTest::respond);
+    private final TestServer server = new TestServer(1).http(ConnectionTimeoutsTest::respond);
 
     @AfterEach
     void close() {
@@ -118,10 +117,19 @@ class ConnectionTimeoutsTest {
         }
     }
 
-    private static Socket connect(int port, String request) throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setSoTimeout(TIMEOUT_MS);
-        socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-        return socket;
+    /** Returns what the server sends until it closes the connection. */
+    private String exchange(int port, String request) throws IOException {
+        try (Socket socket = connect(port, request)) {
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+        }
+    }
+
+    private Socket connect(int port, String request) {
+        return server.beforeTimeouts(() -> {
+            Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+            socket.setSoTimeout(TIMEOUT_MS);
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+            return socket;
+        });
     }
 }

@@ -47,7 +47,7 @@ class GrpcConnectionTest {
     private static final String GET = TestService.GET;
     private static final String WATCH = TestService.WATCH;
 
-    private final TestServer server = new TestServer();
+    private final TestServer server = new TestServer(1);
     private final TestService service = server.service;
     private int port;
 
@@ -97,7 +97,7 @@ class GrpcConnectionTest {
     @Test
     void connectionsWithoutARequestAreClosed() throws Exception {
         int limited = server.listen(server.ready(), new ConnectionLimits(1_000, 1_000, 50, KeepaliveTimes.DEFAULT));
-        try (RawConnection client = new RawConnection(limited, 65_535);
+        try (RawConnection client = server.beforeTimeouts(() -> new RawConnection(limited, 65_535));
                 Socket silent = new Socket(InetAddress.getLoopbackAddress(), limited)) {
             assertTrue(silent.getInputStream().read() < 0);
             assertEquals("", RawConnection.exchange(limited, "PRI * HTTP"));
@@ -405,8 +405,10 @@ class GrpcConnectionTest {
                             : RawConnection.frame(DATA, END_STREAM, i + 2, message));
             server.until("the messages have arrived", () -> service.puts.get() > 1);
             put(other, 3, "k", 1);
+            int before = service.puts.get();
             assertOk(other, 3);
-            assertTrue(service.puts.get() < messages / 8, () -> service.puts + " puts were first");
+            int first = service.numberOfLastPut("k") - before;
+            assertTrue(first < messages / 8, () -> first + " puts were first");
         }
     }
 

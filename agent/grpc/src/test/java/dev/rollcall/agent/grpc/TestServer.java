@@ -20,13 +20,24 @@ final class TestServer implements AutoCloseable {
     /** A limit for a test that hangs, not for a slow machine. */
     static final long TIMEOUT_S = 30;
 
-    final Vertx vertx = ServerTransport.vertx(new VertxOptions());
+    final Vertx vertx;
     final TestService service = new TestService();
-    private final Context context = vertx.getOrCreateContext();
+    private final Context context;
     private final List<Supplier<Future<Void>>> closing = new ArrayList<>();
-    private ClientMemoryLimiter memory = new ClientMemoryLimiter(vertx, ClientMemoryLimiter.Limits.DEFAULT, 2);
-    private ClientConnections connections = new ClientConnections(1_000, memory);
+    private ClientMemoryLimiter memory;
+    private ClientConnections connections;
     private Handler<HttpServerRequest> http = request -> request.response().end("plain http\n");
+
+    TestServer() {
+        this(VertxOptions.DEFAULT_EVENT_LOOP_POOL_SIZE);
+    }
+
+    TestServer(int eventLoops) {
+        vertx = ServerTransport.vertx(new VertxOptions().setEventLoopPoolSize(eventLoops));
+        context = vertx.getOrCreateContext();
+        memory = new ClientMemoryLimiter(vertx, ClientMemoryLimiter.Limits.DEFAULT, 2);
+        connections = new ClientConnections(1_000, memory);
+    }
 
     /** Limits of the servers that are opened from now on. */
     TestServer limit(int maxConnections, ClientMemoryLimiter.Limits limits, int eventLoops) {
@@ -91,6 +102,17 @@ final class TestServer implements AutoCloseable {
             }
         });
         return await(result.future());
+    }
+
+    /** Connects and sends before the timeouts of the connection start, by blocking the event loop. There must be only one. */
+    <T> T beforeTimeouts(Callable<T> connect) {
+        return call(() -> {
+            try {
+                return Future.succeededFuture(connect.call());
+            } catch (Exception e) {
+                return Future.failedFuture(e);
+            }
+        });
     }
 
     static <T> T await(Future<T> future) {

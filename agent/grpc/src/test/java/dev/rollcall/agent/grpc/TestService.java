@@ -9,6 +9,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,7 @@ final class TestService {
     static final GrpcStatus OVERLOADED = new GrpcStatus(GrpcStatus.RESOURCE_EXHAUSTED, "too many requests");
 
     private final Map<String, byte[]> values = new ConcurrentHashMap<>();
+    private final Map<String, Integer> lastPuts = new ConcurrentHashMap<>();
     private volatile @Nullable Promise<Void> held;
 
     /** Puts that have begun. */
@@ -75,6 +77,11 @@ final class TestService {
         return hold;
     }
 
+    /** The value of {@link #puts} when this key was last written. */
+    int numberOfLastPut(String key) {
+        return Objects.requireNonNull(lastPuts.get(key));
+    }
+
     static byte[] put(String key, int valueBytes) {
         ByteArrayOutputStream message = new ByteArrayOutputStream();
         message.writeBytes(key.getBytes(StandardCharsets.UTF_8));
@@ -105,10 +112,9 @@ final class TestService {
         while (end < request.length && request[end] != 0) {
             end++;
         }
-        values.put(
-                new String(request, 0, end, StandardCharsets.UTF_8),
-                Arrays.copyOfRange(request, Math.min(end + 1, request.length), request.length));
-        puts.incrementAndGet();
+        String key = new String(request, 0, end, StandardCharsets.UTF_8);
+        values.put(key, Arrays.copyOfRange(request, Math.min(end + 1, request.length), request.length));
+        lastPuts.put(key, puts.incrementAndGet());
         Promise<Void> hold = held;
         if (hold == null) {
             respond(call, key("stored"));

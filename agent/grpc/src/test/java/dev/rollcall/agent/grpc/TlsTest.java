@@ -20,6 +20,7 @@ import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
 import java.net.URI;
@@ -39,6 +40,7 @@ import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
 /** gRPC and HTTPS on one port, with a self-signed certificate for localhost. */
@@ -119,14 +121,28 @@ class TlsTest {
     }
 
     @Test
-    void silentHandshakesAreClosedAndHoldUpNobody() throws Exception {
-        serve(ClientAuth.NONE, false, 300);
+    @Timeout(60)
+    void silentHandshakesHoldUpNobody() throws Exception {
+        serve(ClientAuth.NONE, false, TimeUnit.HOURS.toMillis(1));
+        List<Socket> silent = connectSilently();
+        assertEquals("stored", call("Put", false));
+        for (Socket socket : silent) {
+            socket.close();
+        }
+    }
+
+    private List<Socket> connectSilently() throws IOException {
         List<Socket> silent = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
             silent.add(new Socket("localhost", port));
         }
-        assertEquals("stored", call("Put", false));
-        for (Socket socket : silent) {
+        return silent;
+    }
+
+    @Test
+    void silentHandshakesAreClosed() throws Exception {
+        serve(ClientAuth.NONE, false, 300);
+        for (Socket socket : connectSilently()) {
             socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(TestServer.TIMEOUT_S));
             assertEquals(-1, socket.getInputStream().read());
             socket.close();

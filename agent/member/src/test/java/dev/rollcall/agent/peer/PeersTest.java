@@ -23,6 +23,7 @@ import dev.rollcall.storage.member.MemberRow;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.net.NetClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -74,6 +75,10 @@ class PeersTest {
     private Path directory;
 
     private final Vertx vertx = Vertx.vertx();
+
+    /** The garbage collector would close a client without a reference. */
+    private final NetClient client = vertx.createNetClient();
+
     private final Map<Long, PeerTls> tls = new HashMap<>();
     private final Map<Long, HttpUrl> urls = new HashMap<>();
     private final Map<Long, UUID> directories = Map.of(1L, new UUID(0, 1), 2L, new UUID(0, 2));
@@ -457,6 +462,7 @@ class PeersTest {
         assertEquals("FORWARD 2 hello", one.next());
         Await.until("the state is reached", () -> one.peers.call(2, FrameType.FORWARD, bytes("reply")));
         assertEquals("FORWARD 1 reply", two.next());
+        Await.until("the consensus stream is connected", () -> one.peers.isConnectedFor(2, 0));
         one.peers.members(Map.of(1L, List.of(url(1))));
         assertTrue(one.peers.isConnectedFor(2, 0), "a member list without it must not close the connection");
     }
@@ -496,7 +502,7 @@ class PeersTest {
     /** Sends a handshake to member 1. Returns the type of the response or the reason of the refusal. */
     private String sendHandshake(HandshakeMessage handshake) throws Exception {
         BlockingQueue<String> responses = new LinkedBlockingQueue<>();
-        vertx.createNetClient().connect(url(1).port(), "127.0.0.1").onSuccess(socket -> {
+        client.connect(url(1).port(), "127.0.0.1").onSuccess(socket -> {
             socket.handler(new Frames(
                     (type, payload) -> responses.add(
                             type == FrameType.REFUSED ? Refusal.decode(payload).why() : type.name()),

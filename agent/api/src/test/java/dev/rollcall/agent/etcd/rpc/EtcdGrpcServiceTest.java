@@ -179,8 +179,8 @@ class EtcdGrpcServiceTest {
         assertEquals(14, lost.code());
         assertEquals("rollcall: connection to " + client.endpoint() + " lost", lost.text());
         assertEquals(14, Objects.requireNonNull(halfClosed.end()).code());
-        server.until("both are cancelled", () -> backend.cancelled.get() == 2);
-        assertEquals(0, backend.openStreams.get());
+        server.until("both are cancelled", () -> backend.openStreams.get() == 0);
+        assertEquals(2, backend.cancelled.get());
         unary(EtcdMethod.PUT, put("k", "v"));
     }
 

@@ -253,6 +253,7 @@ class GrpcProtocolTest {
                         .setProtocolVersion(HttpVersion.HTTP_2)
                         .setHttp2ClearTextUpgrade(false));
         for (HttpClient http : new HttpClient[] {one, two}) {
+            server.closeLater(http::close); // the garbage collector would close a client without a reference
             Buffer body = server.call(() -> http.request(HttpMethod.GET, port, "127.0.0.1", "/health")
                     .compose(HttpClientRequest::send)
                     .compose(response -> response.body()));

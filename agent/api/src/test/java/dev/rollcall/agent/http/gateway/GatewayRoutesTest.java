@@ -53,6 +53,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.lang.management.ManagementFactory;
+import java.lang.ref.Reference;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -626,20 +627,21 @@ class GatewayRoutesTest {
         ClientMemoryLimiter memory = new ClientMemoryLimiter(vertx, new ClientMemoryLimiter.Limits(100, 4 << 20), 1);
         int flooded = serve(new Flood(100, 16 << 20), ConnectionLimits.DEFAULT, memory, null);
         String path = "/v3/maintenance/snapshot";
+        var client = vertx.createHttpClient(new HttpClientOptions()
+                .setProtocolVersion(protocol.equals("HTTP/2") ? HttpVersion.HTTP_2 : HttpVersion.HTTP_1_1)
+                .setHttp2ClearTextUpgrade(false));
         if (protocol.equals("WebSocket")) {
             http.newWebSocketBuilder()
                     .buildAsync(URI.create("ws://127.0.0.1:" + flooded + path), new StalledSocket())
                     .join();
         } else {
-            var client = vertx.createHttpClient(new HttpClientOptions()
-                    .setProtocolVersion(protocol.equals("HTTP/2") ? HttpVersion.HTTP_2 : HttpVersion.HTTP_1_1)
-                    .setHttp2ClearTextUpgrade(false));
             var request = Await.value(client.request(HttpMethod.POST, flooded, "127.0.0.1", path));
             request.response().onSuccess(response -> response.pause());
             Await.value(request.end());
         }
         Await.until("the client is disconnected", () -> memory.closedConnections() == 1);
         Await.until("nothing is held for a closed connection", () -> memory.heldBytes() == 0);
+        Reference.reachabilityFence(client); // the garbage collector would close it
     }
 
     @Test

@@ -172,9 +172,9 @@ public final class MemoryBackend implements Backend {
         if (failure != null) {
             throw failure;
         }
-        count(method).incrementAndGet();
-        openStreams.incrementAndGet();
         sinks.put(sink, loop());
+        openStreams.incrementAndGet();
+        count(method).incrementAndGet(); // last, because tests wait for it
         StreamCall call = method == EtcdMethod.WATCH ? new MemoryWatch(store, loop(), sink) : new KeepAlive(sink);
         return new StreamCall() {
             @Override

@@ -257,12 +257,14 @@ class ProposalsTest {
 
     @Test
     void doesNotRetryAfterSnapshot() {
+        long beganNanos = System.nanoTime();
         Future<CommandResult> given = propose();
         proposals.restored();
         changeLeader(4, SELF);
         proposals.termApplied(4);
         assertEquals(List.of(), proposed, "the snapshot may contain the command");
-        tick(6);
+        proposals.onTimer(beganNanos + TimeUnit.SECONDS.toNanos(6));
+        proposals.beforeFlush();
         assertFalse(given.isComplete());
         tick(8);
         assertEquals(EtcdError.TIMEOUT_LEADER_FAIL.text(), failure(given).text());
