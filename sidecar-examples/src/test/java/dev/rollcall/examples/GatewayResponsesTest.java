@@ -16,6 +16,7 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
+import java.lang.ref.Reference;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -198,6 +199,7 @@ class GatewayResponsesTest {
             return request.response().compose(response -> response.body());
         });
         assertEquals("hello", announced.await(20, TimeUnit.SECONDS).toString());
+        client.close().await(20, TimeUnit.SECONDS);
     }
 
     /** Returns what the client receives for a response of a new instance. */
@@ -211,14 +213,19 @@ class GatewayResponsesTest {
 
     private ReceivedResponse send(HttpClient client, HttpMethod method, String service, Map<String, String> headers)
             throws TimeoutException {
-        return client.request(method, gateway, Gateway.LOOPBACK, "/" + service + "/")
-                .compose(request -> {
-                    headers.forEach(request::putHeader);
-                    return request.send()
-                            .compose(response -> response.body()
-                                    .map(body -> new ReceivedResponse(
-                                            response.statusCode(), response.headers(), body.toString())));
-                })
-                .await(20, TimeUnit.SECONDS);
+        try {
+            return client.request(method, gateway, Gateway.LOOPBACK, "/" + service + "/")
+                    .compose(request -> {
+                        headers.forEach(request::putHeader);
+                        return request.send()
+                                .compose(response -> response.body()
+                                        .map(body -> new ReceivedResponse(
+                                                response.statusCode(), response.headers(), body.toString())));
+                    })
+                    .await(20, TimeUnit.SECONDS);
+        } finally {
+            // Vert.x closes a client without a reference at the next garbage collection.
+            Reference.reachabilityFence(client);
+        }
     }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.balance.EjectionPolicy;
 import dev.rollcall.registry.resolver.RollcallOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -13,7 +14,9 @@ import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.json.JsonObject;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -28,11 +31,13 @@ class GatewayTest {
     private final HttpClient client = vertx.createHttpClient();
     private final StubAgent agent = new StubAgent(vertx);
     private final AtomicInteger closedConnections = new AtomicInteger();
+    private final Socket refusing = new Socket();
 
     GatewayTest() throws TimeoutException {}
 
     @AfterEach
-    void close() throws TimeoutException {
+    void close() throws Exception {
+        refusing.close();
         vertx.close().await(20, TimeUnit.SECONDS);
     }
 
@@ -92,7 +97,11 @@ class GatewayTest {
     @Test
     void retriesRefusedConnectionForEveryMethod() throws Exception {
         agent.publish("echo", refused(), echo());
-        int gateway = gateway(true);
+        EjectionPolicy lasting = new EjectionPolicy(
+                EjectionPolicy.DEFAULT.connectFailures(), 5, Duration.ofMinutes(1), Duration.ofMinutes(1));
+        RollcallOptions options = RollcallOptions.of(agent.address()).withEjection(lasting);
+        int gateway = Gateway.start(vertx, options, List.of(), Gateway.LOOPBACK, 0, true)
+                .actualPort();
         for (int i = 0; i < 4; i++) {
             assertEquals("POST /x hello", send(gateway, HttpMethod.POST, "/echo/x", "hello").body);
         }
@@ -205,10 +214,10 @@ class GatewayTest {
                 .actualPort();
     }
 
-    private static int refused() throws Exception {
-        try (ServerSocket gone = new ServerSocket(0)) {
-            return gone.getLocalPort();
-        }
+    private int refused() throws Exception {
+        // Stays bound, so that no server gets the port.
+        refusing.bind(new InetSocketAddress("127.0.0.1", 0));
+        return refusing.getLocalPort();
     }
 
     private Response get(int port, String uri) throws TimeoutException {

@@ -308,9 +308,24 @@ class HistoryTest {
             Records.put(store, "orders", "i" + i);
         }
         Await.until("all are recorded", () -> position().instances() == keys.length);
+        AtomicBoolean interrupted = new AtomicBoolean();
+        store.watch(Position.KEY, store.revision() + 1, new KeyValue.WatchHandler() {
+            @Override
+            public void changes(long revision, List<KeyValue.Change> changes) {
+                if (position().partial() > 0) {
+                    store.dropWatches();
+                    interrupted.set(true);
+                }
+            }
+
+            @Override
+            public void compacted(long compactRevision) {}
+
+            @Override
+            public void closed(Throwable cause) {}
+        });
         store.delete(keys);
-        Await.until("a part is recorded", () -> position().partial() > 0);
-        vertx.runOnContext(ignored -> store.dropWatches());
+        Await.until("a part is recorded", interrupted::get);
         Await.until(
                 "the rest is recorded",
                 () -> position().instances() == 0 && position().partial() == 0);

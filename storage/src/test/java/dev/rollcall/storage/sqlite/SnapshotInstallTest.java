@@ -84,8 +84,13 @@ class SnapshotInstallTest {
         return new DiskMember(place);
     }
 
+    /** The snapshot thread runs its tasks in order. */
+    private void awaitDeletionOfReplacedFile() throws Exception {
+        follower.snapshots.save().get().close();
+    }
+
     @Test
-    void crashLeavesOldStateBeforeSwitchAndNewStateAfterwards() throws IOException {
+    void crashLeavesOldStateBeforeSwitchAndNewStateAfterwards() throws Exception {
         leader.snapshots.prepare();
         SnapshotMeta copy = leader.next(DiskMember.Prepared.class).copy();
         assertEquals(211, copy.index());
@@ -126,6 +131,7 @@ class SnapshotInstallTest {
         leader.put("more", "after");
         assertHasSnapshot(follower);
         follower.awaitFlushed();
+        awaitDeletionOfReplacedFile();
         try (DiskMember crashed = restarted()) {
             assertHasSnapshot(crashed);
             assertEquals("after", crashed.get("more"));
@@ -146,6 +152,7 @@ class SnapshotInstallTest {
         follower.snapshots.defragment().get(30, TimeUnit.SECONDS);
         follower.put("more", "after");
         follower.awaitFlushed();
+        awaitDeletionOfReplacedFile();
         try (DiskMember crashed = restarted()) {
             assertEquals("v".repeat(500) + 7, crashed.get("k7"));
             assertEquals("after", crashed.get("more"));

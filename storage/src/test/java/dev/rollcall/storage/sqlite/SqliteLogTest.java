@@ -3,6 +3,7 @@ package dev.rollcall.storage.sqlite;
 import static dev.rollcall.storage.sqlite.LogFixtures.entries;
 import static dev.rollcall.storage.sqlite.LogFixtures.entry;
 import static dev.rollcall.storage.sqlite.LogFixtures.large;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -20,6 +21,7 @@ import dev.rollcall.raft.core.TermRun;
 import dev.rollcall.storage.sqlite.LogFixtures.Reports;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -289,6 +291,11 @@ class SqliteLogTest {
         Checkpointer checkpointer = Checkpointer.start(List.of(log.checkpoints()), reports::failed);
         for (int i = 1; i <= writes; i++) {
             appendDurably(1, List.of(large(i, 1, 20_000)));
+            if (i % 100 == 0) {
+                await("the checkpointer keeps up")
+                        .pollDelay(Duration.ZERO)
+                        .until(() -> !log.checkpoints().turn().isMaintenanceTurn());
+            }
         }
         checkpointer.close();
         long walBytes = path.resolve("log.db-wal").toFile().length();

@@ -200,9 +200,9 @@ class SqliteStateTest {
         state.submit(batch(2, row(2, "again")));
 
         assertInstanceOf(DiskException.class, StateFixtures.poll(flushes.failures));
-        // The failure is reported before new batches are rejected.
+        // The failure is reported before new batches are rejected. A full queue waits for that.
         assertThrows(IllegalStateException.class, () -> {
-            for (int i = 3; i < 10_000; i++) {
+            for (int i = 3; i < 2 * StateQueue.BATCHES_MAX; i++) {
                 state.submit(batch(i));
             }
         });

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 
 class HealthChecksTest {
     private static final Duration SHORT = Duration.ofMillis(20);
+    private static final int SLOW_FAILURE = -1;
     private static final CheckDefinition NAMED = CheckDefinition.tcp("service.example:80")
             .timeout(Duration.ofMillis(500))
             .build();
@@ -48,6 +49,10 @@ class HealthChecksTest {
             request.connection().closeHandler(ignored -> open.decrementAndGet());
             if (status.get() > 0) {
                 request.response().setStatusCode(status.get()).end("well\r\nwell");
+            } else if (status.get() == SLOW_FAILURE) {
+                vertx.setTimer(
+                        10 * SHORT.toMillis(),
+                        id -> request.response().setStatusCode(503).end());
             }
         });
         server = Await.value(server.listen(0, "127.0.0.1"));
@@ -163,7 +168,7 @@ class HealthChecksTest {
     void runsOneProbeAtATimeAndReportsChanges() {
         CheckDefinition check = CheckDefinition.http(url())
                 .interval(SHORT)
-                .timeout(Duration.ofMillis(200))
+                .timeout(Duration.ofSeconds(10))
                 .fall(2)
                 .build();
         AtomicInteger notifications = new AtomicInteger();
@@ -173,7 +178,7 @@ class HealthChecksTest {
         Await.until("passing", () -> status(checks) == Status.PASSING);
         status.set(429);
         Await.until("warning", () -> status(checks) == Status.WARNING);
-        status.set(0);
+        status.set(SLOW_FAILURE);
         Await.until("critical", () -> status(checks) == Status.CRITICAL);
         status.set(200);
         Await.until("passing again", () -> status(checks) == Status.PASSING);

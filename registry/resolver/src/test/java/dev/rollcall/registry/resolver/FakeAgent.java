@@ -1,5 +1,6 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.registry.fixture.FreePorts;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.http.HttpConnection;
@@ -44,7 +45,8 @@ final class FakeAgent {
     private FakeAgent(Vertx vertx, HttpServerOptions options) {
         this.vertx = vertx;
         this.options = options;
-        this.server = listen(0);
+        // No other process takes this port while the agent is stopped.
+        this.server = listen(FreePorts.next());
     }
 
     static FakeAgent start(Vertx vertx) {

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.balance.EjectionPolicy;
+import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.FreePorts;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -16,6 +18,7 @@ import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.endpoint.LoadBalancer;
+import java.lang.ref.Reference;
 import java.net.ConnectException;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -92,7 +95,7 @@ class RollcallResolverTest {
         // As PowerShell saves it.
         Files.writeString(ca, Files.readString(certificates.resolve("ca.pem")), StandardCharsets.UTF_16);
         until(() -> secure.opened.get() > 0);
-        until(() -> get(client, "orders").equals("a"));
+        Await.until("the first list", () -> get(client, "orders").equals("a"));
         assertThrows(IllegalArgumentException.class, () -> RollcallOptions.of("https://n1", "n2"));
         assertThrows(IllegalArgumentException.class, () -> options("n1").withCaFile(ca));
     }
@@ -296,12 +299,12 @@ class RollcallResolverTest {
 
     @Test
     void unreachableServerFailsOnlyOneRequest() throws Exception {
-        int refused;
-        try (ServerSocket gone = new ServerSocket(0)) {
-            refused = gone.getLocalPort();
-        }
+        int refused = FreePorts.next();
         agent.publish("orders", endpoint("a", a), endpoint("b", refused));
-        HttpClient client = resolver(agent).httpClientBuilder().build();
+        EjectionPolicy lasting = new EjectionPolicy(
+                EjectionPolicy.DEFAULT.connectFailures(), 5, Duration.ofMinutes(1), Duration.ofMinutes(1));
+        HttpClient client =
+                create(options(agent).withEjection(lasting)).httpClientBuilder().build();
         int failed = 0;
         for (int i = 0; i < 10; i++) {
             try {
@@ -317,14 +320,16 @@ class RollcallResolverTest {
     void newAgentWithoutEndpointsDoesNotEmptyTheListAtOnce() throws Exception {
         agent.publish("orders", endpoint("a", a));
         second.publish("orders");
-        second.publish("fence", endpoint("b", b));
+        second.status = 503;
         RollcallResolver resolver = create(options(agent, second).withFirstListTimeout(Duration.ofMillis(500)));
-        assertEquals("a", onlyId(resolver));
+        Await.until("the first list", () -> onlyId(resolver).equals("a"));
+        long stoppedNanos = System.nanoTime();
+        second.status = 200;
         agent.stop();
-        until(() -> await(resolver.endpoints("fence").otherwise(List.of())).size() == 1);
-        assertEquals("a", onlyId(resolver));
         // Its services have not come back.
         until(() -> await(resolver.endpoints("orders")).isEmpty());
+        long keptMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - stoppedNanos);
+        assertTrue(keptMs >= 2 * 500, "kept for " + keptMs + " ms");
     }
 
     @Test
@@ -576,9 +581,14 @@ class RollcallResolverTest {
     }
 
     private static String get(HttpClient client, String service) throws Exception {
-        return await(client.request(new RequestOptions().setServer(ServiceAddress.of(service)))
-                .compose(request -> request.send().compose(response -> response.body()))
-                .map(Buffer::toString));
+        try {
+            return await(client.request(new RequestOptions().setServer(ServiceAddress.of(service)))
+                    .compose(request -> request.send().compose(response -> response.body()))
+                    .map(Buffer::toString));
+        } finally {
+            // Vert.x closes a client without a reference at the next garbage collection.
+            Reference.reachabilityFence(client);
+        }
     }
 
     private static <T> T await(Future<T> future) throws Exception {

@@ -1,12 +1,12 @@
 package dev.rollcall.agent.catalog.hazelcast;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.hazelcast.config.Config;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.map.IMap;
 import com.hazelcast.query.Predicates;
+import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -31,21 +32,20 @@ class EmbeddedHazelcastTest {
     @Test
     void opensNoNetworkSocket() throws ExecutionException, InterruptedException {
         Set<String> before = sockets();
-        CompletableFuture<Void> member = CompletableFuture.runAsync(EmbeddedHazelcastTest::runMember);
+        AtomicInteger polls = new AtomicInteger();
+        CompletableFuture<Void> member = CompletableFuture.runAsync(() -> runMember(polls));
         Set<String> opened = new HashSet<>();
-        int polls = 0;
         while (!member.isDone()) {
             opened.addAll(sockets());
-            polls++;
+            polls.incrementAndGet();
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
         }
         member.get();
         opened.removeAll(before);
         assertEquals(Set.of(), opened);
-        assertTrue(polls > 10, "polled only " + polls + " times");
     }
 
-    private static void runMember() {
+    private static void runMember(AtomicInteger polls) {
         HazelcastInstance hazelcast = EmbeddedHazelcast.start(new Config(), "test");
         IMap<Integer, Integer> map = hazelcast.getMap("numbers");
         for (int i = 0; i < 1_000; i++) {
@@ -53,6 +53,7 @@ class EmbeddedHazelcastTest {
             assertEquals(1, map.keySet(Predicates.equal("this", i)).size());
         }
         assertEquals(1, hazelcast.getCluster().getMembers().size());
+        Await.until("the sockets were polled", () -> polls.get() > 10);
         hazelcast.getLifecycleService().terminate();
     }
 

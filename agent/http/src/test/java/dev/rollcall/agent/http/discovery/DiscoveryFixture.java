@@ -44,6 +44,7 @@ import io.vertx.core.http.RequestOptions;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,9 @@ final class DiscoveryFixture implements AutoCloseable {
     final HttpServer server;
     final Catalog catalog;
     final DiscoveryRoutes routes;
+    /** Vert.x closes a client without a reference at the next garbage collection. */
+    final List<HttpClient> clients = new ArrayList<>();
+
     private final MemoryBackend backend = new MemoryBackend();
     private final EtcdKeyValue store = new EtcdKeyValue(new EtcdClient(vertx, backend));
     private final HttpClient client = vertx.createHttpClient();
@@ -127,12 +131,11 @@ final class DiscoveryFixture implements AutoCloseable {
     DiscoveryFixture start() {
         registry.start();
         Await.value(registry.table().ready());
+        // The first result of the check changes the record, and with it the indexes.
         Await.until(
-                "payments-1",
-                () -> !get("/v1/services/payments?all=true")
-                        .json()
-                        .getJsonArray("instances")
-                        .isEmpty());
+                "payments-1 is checked",
+                () -> registry.table().snapshot().service("payments").instances().stream()
+                        .anyMatch(instance -> instance.details().reason().endsWith("connection refused")));
         return this;
     }
 

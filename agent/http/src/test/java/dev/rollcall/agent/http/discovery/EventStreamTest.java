@@ -239,6 +239,7 @@ class EventStreamTest {
                 .setProtocolVersion(version)
                 .setHttp2ClearTextUpgrade(false)
                 .setInitialSettings(new Http2Settings().setInitialWindowSize(65_535)));
+        agent.clients.add(client);
         RequestOptions options = new RequestOptions()
                 .setHost("127.0.0.1")
                 .setPort(agent.server.actualPort())
