@@ -48,13 +48,12 @@ final class Defragmentation {
      * returns, {@code old} remains the state file.
      *
      * @param onCongestion receives an action that aborts the copy, to be run when it is about to block writers
-     * @throws IOException if the copy failed; {@code old} remains the state file
+     * @throws IOException if the copy failed, or a snapshot has replaced {@code old}; nothing has changed
      * @throws DamagedFileException if {@code old} is damaged
      */
     StateFile copy(StateFile old, Consumer<Runnable> onCongestion) throws IOException {
-        Path directory = StateCopy.parentOf(old.path());
-        String name = StateFileNames.next(directory);
-        Path path = directory.resolve(name);
+        String name = log.nextStateFileName();
+        Path path = old.path().resolveSibling(name);
         try (SqliteFile source = SqliteFile.openForMaintenance(old.path(), StateFile.FORMAT)) {
             StateCopy.CopyTask task = new StateCopy.CopyTask(source, log.space()::hasSpaceToReplace);
             copyTask = task;
@@ -77,7 +76,11 @@ final class Defragmentation {
             onCongestion.accept(() -> {});
         }
         StateFile next = open(path);
-        log.switchState(name);
+        if (!log.switchState(String.valueOf(old.path().getFileName()), name)) {
+            next.close();
+            StateFileNames.delete(path);
+            throw new IOException("a snapshot has replaced the state meanwhile");
+        }
         return next;
     }
 

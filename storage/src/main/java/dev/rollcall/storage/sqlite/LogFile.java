@@ -182,9 +182,13 @@ final class LogFile implements AutoCloseable {
         return prefix.tailStart();
     }
 
-    /** Changes the state file in a transaction of its own. */
-    void switchState(String stateFile) {
-        change(() -> putHard(hard.with(stateFile)));
+    /** Changes the state file in a transaction of its own. Returns false, and changes nothing, unless it is {@code from}. */
+    boolean switchState(String from, String to) {
+        if (!hard.stateFile().equals(from)) {
+            return false;
+        }
+        change(() -> putHard(hard.with(to)));
+        return true;
     }
 
     /** Commits the transaction with one fsync. */

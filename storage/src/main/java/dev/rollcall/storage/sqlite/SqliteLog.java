@@ -8,12 +8,14 @@ import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.raft.driver.LogStore;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.row.StateMeta;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,6 +76,7 @@ public final class SqliteLog implements LogStore, AutoCloseable {
     private final Map<Long, UUID> peers;
     private final List<MemberRow> initialMembers;
     private final Map<SnapshotMeta, String> snapshotFiles = new ConcurrentHashMap<>();
+    private final StateFileNames stateFileNames = new StateFileNames();
     private volatile boolean isRemoved;
     private final DiskFullRetry space;
     private final CheckpointCoordinator checkpoints;
@@ -224,10 +227,18 @@ public final class SqliteLog implements LogStore, AutoCloseable {
     /**
      * Changes the state file. Durable when it returns. May be called like {@link #bind}.
      *
-     * @param stateFile complete and durable, and at least as recent as the current one
+     * @param to complete and durable, and at least as recent as {@code from}
+     * @return false, without a change, if a snapshot has replaced {@code from}
      */
-    void switchState(String stateFile) {
-        writeMetadata(() -> file.switchState(stateFile));
+    boolean switchState(String from, String to) {
+        AtomicBoolean switched = new AtomicBoolean();
+        writeMetadata(() -> switched.set(file.switchState(from, to)));
+        return switched.get();
+    }
+
+    /** Returns the name for a new state file, which no other caller gets. Any thread. */
+    String nextStateFileName() throws IOException {
+        return stateFileNames.next(StateCopy.parentOf(file.path()));
     }
 
     /**

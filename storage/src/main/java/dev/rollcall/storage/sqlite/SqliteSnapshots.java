@@ -427,7 +427,7 @@ public final class SqliteSnapshots implements SnapshotStore, AutoCloseable {
 
     /** Opens the received file as the next state file, reads it and verifies all checksums. */
     private void openReceived(SnapshotMeta snapshot) throws IOException {
-        String name = StateFileNames.next(directory.path());
+        String name = log.nextStateFileName();
         var path = directory.path().resolve(name);
         incoming.moveTo(path);
         SqliteState file = null;

@@ -11,7 +11,8 @@ final class StateFileNames {
     private static final Pattern GENERATION = Pattern.compile("state-(\\d{1,18})\\.db");
     private static final Pattern COPY = Pattern.compile("copy-\\d+\\.db");
 
-    private StateFileNames() {}
+    /** The highest number that a state file has, or has been given before it exists. */
+    private long highest;
 
     /** Whether this is the name of a state file. */
     static boolean isGeneration(String name) {
@@ -22,16 +23,16 @@ final class StateFileNames {
         return "copy-" + number + ".db";
     }
 
-    /** The next unused name of a state file. */
-    static String next(Path directory) throws IOException {
-        long highest = 0;
+    /** The next unused name of a state file. A defragmentation and a snapshot can ask for one at the same time. */
+    synchronized String next(Path directory) throws IOException {
         try (var files = Files.newDirectoryStream(directory, "state-*.db*")) {
             for (Path file : files) {
                 Matcher name = GENERATION.matcher(withoutSuffix(file));
                 highest = name.matches() ? Math.max(highest, Long.parseLong(name.group(1))) : highest;
             }
         }
-        return "state-" + (highest + 1) + ".db";
+        highest++;
+        return "state-" + highest + ".db";
     }
 
     /** Deletes copies and replaced state files. Called at start. */

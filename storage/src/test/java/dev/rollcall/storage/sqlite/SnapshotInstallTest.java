@@ -160,6 +160,28 @@ class SnapshotInstallTest {
     }
 
     @Test
+    void defragmentationDoesNotBringBackTheStateThatASnapshotHasReplaced() throws Exception {
+        SnapshotMeta copy = leader.sendTo(follower, PIECE);
+        assertTrue(follower.next(DiskMember.Verified.class).good());
+        follower.switchTo(copy);
+        Throwable refusal =
+                follower.snapshots.defragment().handle((done, error) -> error).get(30, TimeUnit.SECONDS);
+        follower.adopt(copy);
+        awaitDeletionOfReplacedFile();
+        try (DiskMember crashed = restarted()) {
+            assertHasSnapshot(crashed);
+        }
+        assertTrue(String.valueOf(refusal).contains("a snapshot has replaced the state"), () -> "" + refusal);
+        assertEquals(1, stateFiles(follower.path).size());
+    }
+
+    @Test
+    void nameOfStateFileIsTakenBeforeTheFileExists() throws IOException {
+        assertEquals("state-2.db", follower.log.nextStateFileName());
+        assertEquals("state-3.db", follower.log.nextStateFileName());
+    }
+
+    @Test
     void reportsTransferProgress() {
         leader.snapshots.prepare();
         SnapshotMeta copy = leader.next(DiskMember.Prepared.class).copy();

@@ -2,6 +2,7 @@ package dev.rollcall.agent.process.disk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -183,7 +184,8 @@ class CopyOnFullDiskIT {
     private void assertCopies(Node node, Path data, Store store) throws Exception {
         save(0, node);
         store.defragment();
-        assertEquals(List.of("state-2.db"), copies(data));
+        // A failed attempt may have used a number.
+        assertLinesMatch(List.of("state-[2-9]\\.db"), copies(data));
         assertEquals("v".repeat(VALUE_BYTES), store.get("k0"));
     }
 
