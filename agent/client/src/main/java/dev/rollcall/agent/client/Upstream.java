@@ -439,7 +439,9 @@ public final class Upstream implements Backend {
             if (outcome.future().isComplete()) {
                 return;
             }
-            long leftMs = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
+            long leftNanos = deadlineNanos - System.nanoTime();
+            // Rounded up, because an attempt that times out before the deadline counts against its endpoint.
+            long leftMs = leftNanos > 0 ? TimeUnit.NANOSECONDS.toMillis(leftNanos - 1) + 1 : 0;
             EndpointClient client = leftMs > 0 ? round.next() : null;
             if (client != null) {
                 attempt(client, leftMs);

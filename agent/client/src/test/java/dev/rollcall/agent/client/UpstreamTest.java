@@ -459,6 +459,25 @@ class UpstreamTest {
         }
     }
 
+    /** The timers of a busy event loop are more exact than those of one that sleeps. */
+    @Test
+    void shortDeadlineKeepsTheEndpointOnABusyEventLoop() {
+        Pair pair = new Pair();
+        server.call(() -> unary(pair.upstream, EtcdMethod.RANGE, get()));
+        Endpoint first = pair.upstream.currentEndpoint();
+        one.hold(EtcdMethod.RANGE);
+        two.hold(EtcdMethod.RANGE);
+        CallContext impatient = new CallContext(false, null, 3, "10.0.0.9");
+        for (int i = 0; i < 150; i++) {
+            Future<byte[]> call = server.on(() -> pair.upstream.unary(EtcdMethod.RANGE, bytes(get()), impatient));
+            while (!server.run(call::isComplete)) {
+                Thread.onSpinWait();
+            }
+            assertTrue(call.failed());
+            assertEquals(first, pair.upstream.currentEndpoint());
+        }
+    }
+
     @Test
     void limitsMemoryOfPendingRequests() {
         PutRequest large =
