@@ -171,7 +171,8 @@ public final class Feeds implements AutoCloseable {
     /** Returns why no agent sends a list that is missing; null if there is no such reason. */
     @Nullable
     String whyMissing() {
-        return problem(feeds.values().stream().filter(feed -> feed.get() == null));
+        // In this order, because a stream stores a stale list before it reports the problem.
+        return problem(feeds.values().stream().filter(feed -> feed.problem() != null && feed.get() == null));
     }
 
     private static @Nullable String problem(Stream<ListFeed<Object>> some) {
