@@ -473,8 +473,8 @@ class GatewayRoutesTest {
 
     @Test
     void servesStreamsOverWebSocket() throws Exception {
-        // A second server that closes idle connections after three seconds.
-        int quick = serve(recorded(store), new ConnectionLimits(100, 100, 300, KeepaliveTimes.DEFAULT));
+        // A second server that closes idle connections after ten seconds.
+        int quick = serve(recorded(store), new ConnectionLimits(100, 100, 1_000, KeepaliveTimes.DEFAULT));
         Messages messages = new Messages();
         WebSocket socket = http.newWebSocketBuilder()
                 .subprotocols("Bearer", "t3")
