@@ -19,10 +19,12 @@ import dev.rollcall.storage.api.TxnRequest;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ConnectOptions;
+import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.lang.ref.Reference;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -327,14 +329,16 @@ public final class AppCdsTraining {
     private static void encrypt(TlsSettings.Files files, int port) throws Exception {
         TlsCredentials credentials = TlsCredentials.of(
                 "training", new TlsSettings(files, TlsSettings.Verification.OF_SERVERS, TlsSettings.Protocols.DEFAULT));
-        Vertx.vertx()
-                .createNetClient(new NetClientOptions().setSslEngineOptions(new FullHandshakes()))
-                .connect(new ConnectOptions()
+        NetClient client =
+                Vertx.vertx().createNetClient(new NetClientOptions().setSslEngineOptions(new FullHandshakes()));
+        client.connect(new ConnectOptions()
                         .setHost("127.0.0.1")
                         .setPort(port)
                         .setSsl(true)
                         .setSslOptions(credentials.clientOptions()))
                 .await(READY_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+        // Vert.x closes a client without a reference at the next garbage collection.
+        Reference.reachabilityFence(client);
     }
 
     /** Whether an HTTP request succeeds. Uses a socket to keep an HTTP client's classes out of the archive. */
