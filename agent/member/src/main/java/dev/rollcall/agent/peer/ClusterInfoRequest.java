@@ -64,8 +64,7 @@ public final class ClusterInfoRequest {
 
     private static ClusterInfo send(InetAddress address, HttpUrl url, PeerTls tls) throws IOException {
         try (Socket plain = new Socket()) {
-            plain.connect(new InetSocketAddress(address, url.port()), CONNECT_TIMEOUT_MS);
-            plain.setSoTimeout(RESPONSE_TIMEOUT_MS);
+            connect(plain, address, url);
             Response response = exchange(plain, url, tls);
             if (response.type() == FrameType.REFUSED) {
                 throw new RefusedException(
@@ -80,22 +79,51 @@ public final class ClusterInfoRequest {
         }
     }
 
+    private static void connect(Socket socket, InetAddress address, HttpUrl url) throws IOException {
+        socket.connect(new InetSocketAddress(address, url.port()), CONNECT_TIMEOUT_MS);
+        socket.setSoTimeout(RESPONSE_TIMEOUT_MS);
+    }
+
     private static Response exchange(Socket plain, HttpUrl url, PeerTls tls) throws IOException {
-        byte[] payload = Buffer.buffer().appendInt(MAGIC).getBytes();
         boolean verified = false;
         try {
             Socket socket = tls.connected(plain, url);
             verified = url.tls();
-            socket.getOutputStream()
-                    .write(Frames.of(FrameType.CLUSTER_INFO_REQUEST, payload).getBytes());
-            return read(socket.getInputStream());
+            return request(socket);
         } catch (InterruptedIOException e) {
             throw new RefusedException("connected but silent: its process is suspended or overloaded", e);
         } catch (IOException e) {
-            // A member closes the connection if it rejects the certificate. A proxy whose member is down does so
-            // earlier.
-            throw verified ? new RefusedException("refused after the TLS handshake: " + e.getMessage(), e) : e;
+            // A member closes the connection if it rejects the certificate.
+            if (verified) {
+                throw new RefusedException("refused after the TLS handshake: " + e.getMessage(), e);
+            }
+            // One with the other scheme closes it at once, and so does a proxy whose member is down.
+            HttpUrl other = new HttpUrl(url.host(), url.port(), !url.tls());
+            throw responds(plain.getInetAddress(), other)
+                    ? new RefusedException("wrong scheme: it responds at " + other, null)
+                    : e;
         }
+    }
+
+    /** Nothing of the response is used, because its sender is not verified. */
+    private static boolean responds(InetAddress address, HttpUrl url) {
+        try (Socket socket = new Socket()) {
+            connect(socket, address, url);
+            if (url.tls()) {
+                return PeerTls.isSpokenAt(socket);
+            }
+            request(socket);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static Response request(Socket socket) throws IOException {
+        byte[] payload = Buffer.buffer().appendInt(MAGIC).getBytes();
+        socket.getOutputStream()
+                .write(Frames.of(FrameType.CLUSTER_INFO_REQUEST, payload).getBytes());
+        return read(socket.getInputStream());
     }
 
     private static Response read(InputStream in) throws IOException {

@@ -24,6 +24,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetClient;
+import io.vertx.core.net.NetSocket;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -282,6 +283,32 @@ class PeersTest {
         member(1);
         PeerTls rejected = Objects.requireNonNull(tls.get(2L));
         assertThrows(ClusterInfoRequest.RefusedException.class, () -> ClusterInfoRequest.send(url(1), rejected));
+    }
+
+    @Test
+    void memberWithTheOtherSchemeCountsAsRunning() throws Exception {
+        encrypt(1, certificates("ca"), LOCAL, LOCAL);
+        member(1);
+        member(2);
+        PeerTls encrypted = Objects.requireNonNull(tls.get(1L));
+        for (HttpUrl right : List.of(url(1), url(2))) {
+            HttpUrl wrong = new HttpUrl(right.host(), right.port(), !right.tls());
+            Exception refused = assertThrows(
+                    ClusterInfoRequest.RefusedException.class,
+                    () -> ClusterInfoRequest.send(wrong, wrong.tls() ? encrypted : PLAIN));
+            assertEquals("wrong scheme: it responds at " + right, refused.getMessage());
+        }
+    }
+
+    @Test
+    void proxyWithoutItsMemberCountsAsDown() throws Exception {
+        encrypt(1, certificates("ca"), LOCAL, LOCAL);
+        Await.value(vertx.createNetServer().connectHandler(NetSocket::close).listen(url(1).port(), "127.0.0.1"));
+        for (HttpUrl url : List.of(url(1), new HttpUrl("127.0.0.1", url(1).port()))) {
+            Exception failure = assertThrows(
+                    IOException.class, () -> ClusterInfoRequest.send(url, Objects.requireNonNull(tls.get(1L))));
+            assertFalse(failure instanceof ClusterInfoRequest.RefusedException, failure::toString);
+        }
     }
 
     /** All members have certificates, but only the URL of member 1 has been changed to https yet. */
