@@ -35,6 +35,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -97,6 +98,9 @@ final class AutoRole implements AgentRole {
 
     private volatile List<Member> members = List.of();
     private volatile @Nullable String hostAddress;
+    /** The first host in {@code --listen-client-urls} from which this agent has reached the members. */
+    private volatile @Nullable String listenHost;
+
     private volatile Consumer<@Nullable String> addressListener = address -> {};
 
     /** @param configuredVoter whether the agent has the flags of a voter, and this role because it has lost its data */
@@ -353,7 +357,9 @@ final class AutoRole implements AgentRole {
         if (!listen.isEmpty() && listen.stream().noneMatch(HttpUrl::wildcard)) {
             return addresses.current(listen);
         }
-        String host = hostAddress;
+        // While a private address is away, the connection may use the default route. The peer port must not follow.
+        String chosen = listenHost;
+        String host = chosen == null ? hostAddress : addresses.current(chosen);
         int port = listen.isEmpty() ? DEFAULT_PEER_PORT : listen.get(0).port();
         boolean tls = config.tls().peers() != null;
         return host == null ? List.of() : List.of(new HttpUrl(host, port, tls));
@@ -468,9 +474,22 @@ final class AutoRole implements AgentRole {
             vertx.runOnContext(v -> listener.accept(ofMember));
         }
         client.followAddress(address -> {
+            if (listenHost == null && address != null) {
+                listenHost = listenHostAt(address);
+            }
             hostAddress = address;
             listener.accept(address);
         });
+    }
+
+    private @Nullable String listenHostAt(String address) {
+        return config.listen().clientUrls().stream()
+                .map(HttpUrl::host)
+                .filter(addresses::isOwn)
+                .filter(host ->
+                        Objects.equals(HostAddress.address(addresses.current(host)), HostAddress.address(address)))
+                .findFirst()
+                .orElse(null);
     }
 
     /**

@@ -113,6 +113,46 @@ class LostAddressIT {
     }
 
     @Test
+    void automaticVoterOpensItsPeerPortOnItsInterface() throws Exception {
+        add("10.8.0.5");
+        // Connections to the voter come from the inner address, as long as the host has it.
+        String route = "table local local 10.9.0.1 dev lo src 10.8.0.5";
+        ip("route prepend " + route);
+        AgentProcess voter = agent(
+                "--listen-client-urls=http://10.9.0.1:2379",
+                "--initial-advertise-peer-urls=http://10.9.0.1:2390",
+                "--voters=1");
+        voter.start();
+        agent(
+                        "--role=auto",
+                        "--join=10.9.0.1:2379",
+                        "--listen-client-urls=http://10.8.0.5:2401",
+                        "--service=web",
+                        "--service-port=80")
+                .start();
+        awaitInstanceAt("10.8.0.5");
+        ip("route del " + route);
+        remove("10.8.0.5");
+        awaitInstanceAt("10.9.0.1");
+        add("10.8.0.6");
+        awaitReady("http://10.8.0.6:2401");
+
+        voter.kill();
+        voter.withArguments("--voters=3").start();
+        Await.until("a peer port is open", () -> listeners().stream().anyMatch(socket -> socket.endsWith(":2380")));
+        assertEquals(
+                List.of("tcp 10.8.0.6:2380"),
+                listeners().stream().filter(socket -> socket.endsWith(":2380")).toList());
+    }
+
+    private void awaitInstanceAt(String address) {
+        Await.until(
+                "the instance is at " + address,
+                () -> network.get("http://10.9.0.1:2379/v1/services/web?all=true")
+                        .contains('"' + address + '"'));
+    }
+
+    @Test
     void peerPortLeavesTheWildcardWhenItsAddressAppears() throws Exception {
         AgentProcess voter = agent("--initial-advertise-peer-urls=http://10.8.0.5:2380");
         voter.start();
