@@ -297,7 +297,9 @@ final class CallTable {
         }
         String rest = TextFormat.printer()
                 .emittingSingleLine(true)
-                .printToString(message.toBuilder().clearField(field).build());
+                .printToString(message.toBuilder().clearField(field).build())
+                // Go's protobuf prints one or two spaces in the text of an alarm, depending on the build.
+                .replace("  alarm:", " alarm:");
         return LONG_STRING
                 .matcher(text.append(' ').append(rest).toString().strip())
                 .replaceAll("\"..\"");
