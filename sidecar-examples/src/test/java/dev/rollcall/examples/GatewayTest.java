@@ -14,6 +14,7 @@ import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.json.JsonObject;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
@@ -216,7 +217,7 @@ class GatewayTest {
 
     private int refused() throws Exception {
         // Stays bound, so that no server gets the port.
-        refusing.bind(new InetSocketAddress("127.0.0.1", 0));
+        refusing.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         return refusing.getLocalPort();
     }
 

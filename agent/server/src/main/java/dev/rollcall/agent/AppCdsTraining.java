@@ -331,14 +331,17 @@ public final class AppCdsTraining {
                 "training", new TlsSettings(files, TlsSettings.Verification.OF_SERVERS, TlsSettings.Protocols.DEFAULT));
         NetClient client =
                 Vertx.vertx().createNetClient(new NetClientOptions().setSslEngineOptions(new FullHandshakes()));
-        client.connect(new ConnectOptions()
-                        .setHost("127.0.0.1")
-                        .setPort(port)
-                        .setSsl(true)
-                        .setSslOptions(credentials.clientOptions()))
-                .await(READY_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
-        // Vert.x closes a client without a reference at the next garbage collection.
-        Reference.reachabilityFence(client);
+        try {
+            client.connect(new ConnectOptions()
+                            .setHost("127.0.0.1")
+                            .setPort(port)
+                            .setSsl(true)
+                            .setSslOptions(credentials.clientOptions()))
+                    .await(READY_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+        } finally {
+            // Vert.x closes a client without a reference at the next garbage collection.
+            Reference.reachabilityFence(client);
+        }
     }
 
     /** Whether an HTTP request succeeds. Uses a socket to keep an HTTP client's classes out of the archive. */

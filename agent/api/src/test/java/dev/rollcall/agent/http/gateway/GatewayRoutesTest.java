@@ -53,7 +53,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.lang.management.ManagementFactory;
-import java.lang.ref.Reference;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -641,7 +640,7 @@ class GatewayRoutesTest {
         }
         Await.until("the client is disconnected", () -> memory.closedConnections() == 1);
         Await.until("nothing is held for a closed connection", () -> memory.heldBytes() == 0);
-        Reference.reachabilityFence(client); // the garbage collector would close it
+        client.close(); // without this reference, the garbage collector would close it early
     }
 
     @Test
