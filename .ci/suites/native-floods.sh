@@ -1,5 +1,4 @@
-# The process tests of "floods" and "disks" on the native executable.
+# The process tests of "floods" on the native executable.
 # shellcheck shell=bash
 build_native
 step floods native_tests floods -Pfull
-step disks native_tests disks -Pfull
