@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Timeouts, limits and certificates of a client.
  *
- * @param connectTimeoutMs timeout of a connection attempt
+ * @param connectTimeoutMs timeout of a connection attempt; a stall of the own event loop does not count
  * @param callTimeoutMs timeout of a unary call without a deadline
  * @param maxMessageBytes maximum size of a response after decompression
  * @param maxCalls maximum number of open calls and streams per endpoint; more are refused

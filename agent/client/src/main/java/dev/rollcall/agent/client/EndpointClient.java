@@ -229,10 +229,13 @@ public final class EndpointClient implements Backend {
             return opened;
         }
         Promise<T> outcome = Promise.promise();
-        long timer = vertx.setTimer(
-                options.connectTimeoutMs(), id -> outcome.tryFail(new UnsentException(connector.timeoutReason())));
+        RunningTimeTimer timer = new RunningTimeTimer(
+                vertx,
+                options.connectTimeoutMs(),
+                () -> outcome.tryFail(new UnsentException(connector.timeoutReason())));
+        timer.start();
         opened.onComplete(done -> {
-            vertx.cancelTimer(timer);
+            timer.cancel();
             if (done.failed()) {
                 outcome.tryFail(done.cause());
             } else if (!outcome.tryComplete(done.result())) {

@@ -35,6 +35,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -457,6 +458,23 @@ class UpstreamTest {
                 assertEquals("context deadline exceeded", error.text());
             }
         }
+    }
+
+    @Test
+    void stallOfTheOwnEventLoopIsNoConnectTimeout() {
+        ClientOptions options = new ClientOptions(1_500, 20_000, 1 << 20, 1_000, 20_000, 20_000, 20_000);
+        Upstream upstream = new Upstream(
+                server.vertx(), List.of(ServerFixture.endpoint(server.serve(one))), options, new Random(1));
+        server.closeLater(upstream::close);
+        byte[] response = server.call(() -> {
+            Future<byte[]> call = upstream.unary(EtcdMethod.PUT, bytes(put()), CallContext.INTERNAL);
+            long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(options.connectTimeoutMs());
+            while (System.nanoTime() - endNanos < 0) {
+                LockSupport.parkNanos(endNanos - System.nanoTime());
+            }
+            return call;
+        });
+        assertTrue(response.length > 0);
     }
 
     /** The timers of a busy event loop are more exact than those of one that sleeps. */
