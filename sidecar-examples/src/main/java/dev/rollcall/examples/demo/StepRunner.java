@@ -8,12 +8,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Waits for expected states by polling, and prints how long each took and its time limit. A step beyond its limit is
- * marked as late and fails only beyond three times the limit, because the machine may be busy.
+ * marked as late and fails only beyond three times the limit and a minute, because the machine may be busy.
  */
 final class StepRunner {
 
     private static final long POLL_INTERVAL_NANOS = 50_000_000;
     private static final int MAX_LIMIT_FACTOR = 3;
+    private static final Duration MIN_PATIENCE = Duration.ofMinutes(1);
 
     private final Terminal screen;
     private int lateSteps;
@@ -45,10 +46,10 @@ final class StepRunner {
      *
      * @param what the expected state, for the output
      * @param sinceNanos start of the time limit
-     * @throws DemoFailedException after three times the limit
+     * @throws DemoFailedException after three times the limit, or after a minute if that is longer
      */
     void await(String what, long sinceNanos, Duration limit, BooleanSupplier reached) {
-        long maxNanos = limit.toNanos() * MAX_LIMIT_FACTOR;
+        long maxNanos = Math.max(limit.toNanos() * MAX_LIMIT_FACTOR, MIN_PATIENCE.toNanos());
         while (!reached.getAsBoolean()) {
             require(System.nanoTime() - sinceNanos < maxNanos, "not reached within " + seconds(maxNanos) + ": " + what);
             LockSupport.parkNanos(POLL_INTERVAL_NANOS);

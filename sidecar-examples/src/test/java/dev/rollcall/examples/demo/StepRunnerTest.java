@@ -43,6 +43,14 @@ class StepRunnerTest {
         assertEquals("not reached within 180.00 s: never", failure.getMessage());
     }
 
+    @Test
+    void givesAShortStepAMinute() {
+        Duration limit = Duration.ofSeconds(1);
+        StepRunner.DemoFailedException failure = assertThrows(
+                StepRunner.DemoFailedException.class, () -> steps.await("never", minutesAgo(1), limit, () -> false));
+        assertEquals("not reached within 60.00 s: never", failure.getMessage());
+    }
+
     private static long minutesAgo(int minutes) {
         return System.nanoTime() - TimeUnit.MINUTES.toNanos(minutes);
     }
