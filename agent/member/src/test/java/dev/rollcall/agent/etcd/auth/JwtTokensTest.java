@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,8 +29,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 class JwtTokensTest {
     private static final Duration TTL = Duration.ofMinutes(1);
 
+    // An RSA key takes seconds to generate.
+    private static KeyPair rsaPair;
+    private static KeyPair otherRsaPair;
+
     @TempDir
     Path directory;
+
+    @BeforeAll
+    static void generateRsaKeys() throws GeneralSecurityException {
+        rsaPair = pair("RSA", 2048);
+        otherRsaPair = pair("RSA", 2048);
+    }
 
     private String write(String name, String type, Key key) throws IOException {
         String pem = "-----BEGIN " + type + "-----\n"
@@ -77,7 +88,7 @@ class JwtTokensTest {
     @ParameterizedTest
     @CsvSource({"RS256, RSA, 2048", "PS384, RSA, 2048", "ES256, EC, 256", "EdDSA, Ed25519, 0"})
     void verifiesWithThePublicKeyAlone(String method, String algorithm, int bits) throws Exception {
-        KeyPair pair = pair(algorithm, bits);
+        KeyPair pair = algorithm.equals("RSA") ? rsaPair : pair(algorithm, bits);
         String privateKey = write("private", "PRIVATE KEY", pair.getPrivate());
         String publicKey = write("public", "PUBLIC KEY", pair.getPublic());
         JwtTokens verifier = tokens(method, publicKey, null);
@@ -89,8 +100,8 @@ class JwtTokensTest {
 
     @Test
     void acceptsNoOtherAlgorithmOrKey() throws Exception {
-        String one = write("one", "PRIVATE KEY", pair("RSA", 2048).getPrivate());
-        String other = write("other", "PRIVATE KEY", pair("RSA", 2048).getPrivate());
+        String one = write("one", "PRIVATE KEY", rsaPair.getPrivate());
+        String other = write("other", "PRIVATE KEY", otherRsaPair.getPrivate());
         JwtTokens tokens = tokens("RS256", null, one);
         assertNull(tokens.verify(issue(tokens("RS256", null, other))));
         assertNull(tokens.verify(issue(tokens("PS256", null, one))));
@@ -108,8 +119,8 @@ class JwtTokensTest {
 
     @Test
     void refusesKeysThatDoNotFit() throws Exception {
-        String rsa = write("rsa", "PRIVATE KEY", pair("RSA", 2048).getPrivate());
-        String other = write("public", "PUBLIC KEY", pair("RSA", 2048).getPublic());
+        String rsa = write("rsa", "PRIVATE KEY", rsaPair.getPrivate());
+        String other = write("public", "PUBLIC KEY", otherRsaPair.getPublic());
         assertThrows(StartException.class, () -> tokens("ES256", null, rsa));
         assertThrows(StartException.class, () -> tokens("RS256", other, rsa));
         assertThrows(StartException.class, () -> tokens("RS256", null, null));
