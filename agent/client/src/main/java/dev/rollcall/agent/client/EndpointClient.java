@@ -5,8 +5,10 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.net.store.RunningTimeTimer;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Context;
@@ -229,11 +231,10 @@ public final class EndpointClient implements Backend {
             return opened;
         }
         Promise<T> outcome = Promise.promise();
-        RunningTimeTimer timer = new RunningTimeTimer(
-                vertx,
+        RunningTimeTimer timer = RunningTimeTimer.start(
+                new ContextLoop(vertx.getOrCreateContext()),
                 options.connectTimeoutMs(),
                 () -> outcome.tryFail(new UnsentException(connector.timeoutReason())));
-        timer.start();
         opened.onComplete(done -> {
             timer.cancel();
             if (done.failed()) {

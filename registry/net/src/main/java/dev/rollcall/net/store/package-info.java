@@ -1,4 +1,4 @@
-/** Follows keys and renews leases of a store with revisions, through any client of it. */
+/** Follows keys and renews leases of a store with revisions, through any client of it, on an event loop with its timers. */
 @NullMarked
 @API(status = API.Status.INTERNAL)
 package dev.rollcall.net.store;
