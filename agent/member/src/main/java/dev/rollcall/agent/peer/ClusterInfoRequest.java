@@ -97,7 +97,10 @@ public final class ClusterInfoRequest {
             if (verified) {
                 throw new RefusedException("refused after the TLS handshake: " + e.getMessage(), e);
             }
-            // One with the other scheme closes it at once, and so does a proxy whose member is down.
+            if (url.tls() && responds(plain.getInetAddress(), url)) {
+                throw new RefusedException("TLS handshake failed: " + e.getMessage(), e);
+            }
+            // A member with the other scheme closes the connection at once, and so does a proxy whose member is down.
             HttpUrl other = new HttpUrl(url.host(), url.port(), !url.tls());
             throw responds(plain.getInetAddress(), other)
                     ? new RefusedException("wrong scheme: it responds at " + other, null)

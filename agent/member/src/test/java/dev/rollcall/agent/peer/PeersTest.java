@@ -286,6 +286,24 @@ class PeersTest {
     }
 
     @Test
+    void memberThatCannotBeVerifiedCountsAsRunning() throws Exception {
+        encrypt(1, certificates("other"), LOCAL, LOCAL);
+        encrypt(2, certificates("ca"), List.of("10.9.9.9"), LOCAL);
+        member(1);
+        member(2);
+        PeerTls own = Objects.requireNonNull(tls.get(2L));
+        assertRunning(url(1), own, "is signed by an unknown authority");
+        assertRunning(url(2), own, "127.0.0.1");
+        assertRunning(url(2), PLAIN, "needs a certificate");
+    }
+
+    private static void assertRunning(HttpUrl url, PeerTls own, String reason) {
+        Exception refused =
+                assertThrows(ClusterInfoRequest.RefusedException.class, () -> ClusterInfoRequest.send(url, own));
+        assertTrue(refused.toString().contains(reason), refused::toString);
+    }
+
+    @Test
     void memberWithTheOtherSchemeCountsAsRunning() throws Exception {
         encrypt(1, certificates("ca"), LOCAL, LOCAL);
         member(1);

@@ -170,7 +170,7 @@ public final class FirstStart {
         });
         if (failures.values().stream().anyMatch(ClusterInfoRequest.RefusedException.class::isInstance)) {
             return new Wait("for a peer that runs and may belong to another cluster: " + describeFailures()
-                    + "; correct its URL or the cause in its log, or stop it");
+                    + "; correct its URL, the certificates or the cause in its log, or stop it");
         }
         Map<String, List<HttpUrl>> listed = config.bootstrap().initialCluster();
         var first = Collections.min(listed.entrySet(), Map.Entry.comparingByKey());
