@@ -46,6 +46,11 @@ import io.etcd.jetcd.options.GetOption.SortOrder;
 import io.etcd.jetcd.options.GetOption.SortTarget;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.MethodDescriptor;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -144,9 +149,18 @@ class LargeRangeIT {
                 .endpoints(url(forwarded))
                 .maxInboundMessageSize(Integer.MAX_VALUE)
                 .retryMaxAttempts(0)
+                .interceptor(new LongDeadline())
                 .build();
         resources.add(client);
         return client;
+    }
+
+    /** A client agent ends a call without a deadline after 7 s, and a sort by value can take longer on a busy host. */
+    private static final class LongDeadline implements ClientInterceptor {
+        @Override
+        public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+            return next.newCall(method, options.withDeadlineAfter(3, TimeUnit.MINUTES));
+        }
     }
 
     private static ByteSequence text(String text) {
