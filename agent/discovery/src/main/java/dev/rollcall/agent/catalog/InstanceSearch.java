@@ -71,8 +71,9 @@ public record InstanceSearch(By by, String value) {
         }
 
         private boolean makeRoomFor(Instance instance) {
+            long size = instance.heapBytes();
             while (found.size() >= MAX_INSTANCES || bytes > MAX_BYTES) {
-                String larger = shares.givingWayTo(instance.service(), instance.heapBytes());
+                String larger = shares.givingWayTo(instance.service(), size);
                 if (larger == null) {
                     return false;
                 }

@@ -55,16 +55,20 @@ final class TableSpace {
 
     /** Returns an equal instance that shares its texts with those in the table. Large ones share none. */
     Instance share(Instance instance) {
-        return isLarge(instance) ? instance : texts.share(instance);
+        return isLarge(instance.heapBytes()) ? instance : texts.share(instance);
     }
 
     /** Returns the memory that an instance would add. */
     long sizeOf(Instance instance) {
-        return isLarge(instance) ? instance.heapBytes() : Footprint.ofSharing(instance) + texts.missingBytes(instance);
+        return sizeOf(instance, instance.heapBytes());
     }
 
-    private static boolean isLarge(Instance instance) {
-        return instance.heapBytes() > LARGE_BYTES;
+    private long sizeOf(Instance instance, long heapBytes) {
+        return isLarge(heapBytes) ? heapBytes : Footprint.ofSharing(instance) + texts.missingBytes(instance);
+    }
+
+    private static boolean isLarge(long heapBytes) {
+        return heapBytes > LARGE_BYTES;
     }
 
     Omissions omissions() {
@@ -83,20 +87,22 @@ final class TableSpace {
             long limit,
             Function<String, SortedMap<String, Instance>> held,
             Consumer<Instance> displaced) {
-        long size = sizeOf(instance);
+        // Measuring reads all texts, and a large instance can displace thousands of others.
+        long heapBytes = instance.heapBytes();
+        long size = sizeOf(instance, heapBytes);
         while (bytes() + size > limit) {
-            Instance other = givingWayTo(instance, held);
+            Instance other = givingWayTo(instance, heapBytes, held);
             if (other == null) {
                 omit(instance, limit - bytes());
                 return false;
             }
             remove(other);
-            size = sizeOf(instance);
+            size = sizeOf(instance, heapBytes);
             omit(other, limit - bytes() - size);
             displaced.accept(other);
         }
-        shares.add(instance.service(), instance.heapBytes());
-        if (!isLarge(instance)) {
+        shares.add(instance.service(), heapBytes);
+        if (!isLarge(heapBytes)) {
             ownBytes += Footprint.ofSharing(instance);
             ordinaryInstances++;
             texts.add(instance);
@@ -108,13 +114,14 @@ final class TableSpace {
         return true;
     }
 
-    private @Nullable Instance givingWayTo(Instance instance, Function<String, SortedMap<String, Instance>> held) {
-        String service = shares.givingWayTo(instance.service(), instance.heapBytes());
+    private @Nullable Instance givingWayTo(
+            Instance instance, long heapBytes, Function<String, SortedMap<String, Instance>> held) {
+        String service = shares.givingWayTo(instance.service(), heapBytes);
         if (service != null) {
             SortedMap<String, Instance> instances = held.apply(service);
             return instances.get(instances.lastKey());
         }
-        if (isLarge(instance) || large.isEmpty()) {
+        if (isLarge(heapBytes) || large.isEmpty()) {
             return null;
         }
         Instance other = large.last().instance();
@@ -130,7 +137,7 @@ final class TableSpace {
     void remove(Instance instance) {
         long size = instance.heapBytes();
         shares.add(instance.service(), -size);
-        if (size <= LARGE_BYTES) {
+        if (!isLarge(size)) {
             ownBytes -= Footprint.ofSharing(instance);
             ordinaryInstances--;
             texts.remove(instance);
