@@ -3,6 +3,8 @@ package dev.rollcall.agent.peer;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.peer.message.FrameType;
+import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.storage.member.MemberRow;
 import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
@@ -27,32 +30,46 @@ public final class ClusterInfoRequest {
     private static final int RESPONSE_TIMEOUT_MS = 5_000;
 
     private static final int MAGIC = 0x52434C31; // "RCL1"
+    private static final long NO_CLUSTER = 0;
 
     private record Response(FrameType type, Buffer payload) {}
 
-    /** A member runs at the URL, but does not describe its cluster. */
+    /** A process runs at the URL, but does not describe its cluster. */
     public static final class RefusedException extends IOException {
         private static final long serialVersionUID = 1L;
 
-        public RefusedException(String reason, @Nullable Throwable cause) {
+        private final PeerKind kind;
+
+        public RefusedException(PeerKind kind, String reason, @Nullable Throwable cause) {
             super(reason, cause);
+            this.kind = kind;
+        }
+
+        public PeerKind kind() {
+            return kind;
         }
     }
 
     private ClusterInfoRequest() {}
 
+    /** Like {@link #send(HttpUrl, PeerTls, long)}, for a process that founds no cluster. */
+    public static ClusterInfo send(HttpUrl url, PeerTls tls) throws IOException {
+        return send(url, tls, NO_CLUSTER);
+    }
+
     /**
      * Sends the request to the member at this URL. Tries all addresses of its host.
      *
+     * @param clusterId of the cluster that this process would found, for {@link RefusedException#kind}
      * @throws SocketException if no address responds
      * @throws IOException if a member refuses, with the reason
      */
-    public static ClusterInfo send(HttpUrl url, PeerTls tls) throws IOException {
+    public static ClusterInfo send(HttpUrl url, PeerTls tls, long clusterId) throws IOException {
         List<String> failures = new ArrayList<>();
         @Nullable IOException response = null;
         for (InetAddress address : HostResolver.lookUp(url.host())) {
             try {
-                return send(address, url, tls);
+                return send(address, url, tls, clusterId);
             } catch (SocketException | InterruptedIOException e) {
                 failures.add(String.valueOf(e.getMessage()));
             } catch (IOException e) {
@@ -62,13 +79,15 @@ public final class ClusterInfoRequest {
         throw response == null ? new ConnectException(String.join(", ", new LinkedHashSet<>(failures))) : response;
     }
 
-    private static ClusterInfo send(InetAddress address, HttpUrl url, PeerTls tls) throws IOException {
+    private static ClusterInfo send(InetAddress address, HttpUrl url, PeerTls tls, long clusterId) throws IOException {
         try (Socket plain = new Socket()) {
             connect(plain, address, url);
-            Response response = exchange(plain, url, tls);
+            Response response = exchange(plain, url, tls, clusterId);
             if (response.type() == FrameType.REFUSED) {
                 throw new RefusedException(
-                        "refused: " + Refusal.decode(response.payload()).why(), null);
+                        PeerKind.MEMBER,
+                        "refused: " + Refusal.decode(response.payload()).why(),
+                        null);
             }
             if (response.type() != FrameType.CLUSTER_INFO) {
                 throw new IOException("unexpected response of type " + response.type());
@@ -84,42 +103,47 @@ public final class ClusterInfoRequest {
         socket.setSoTimeout(RESPONSE_TIMEOUT_MS);
     }
 
-    private static Response exchange(Socket plain, HttpUrl url, PeerTls tls) throws IOException {
+    private static Response exchange(Socket plain, HttpUrl url, PeerTls tls, long clusterId) throws IOException {
         boolean verified = false;
         try {
             Socket socket = tls.connected(plain, url);
             verified = url.tls();
             return request(socket);
         } catch (InterruptedIOException e) {
-            throw new RefusedException("connected but silent: its process is suspended or overloaded", e);
+            throw new RefusedException(
+                    PeerKind.UNKNOWN, "connected but silent: its process is suspended or overloaded", e);
         } catch (IOException e) {
+            Optional<PeerKind> kind = url.tls() ? probe(plain.getInetAddress(), url, clusterId) : Optional.empty();
             // A member closes the connection if it rejects the certificate.
-            if (verified) {
-                throw new RefusedException("refused after the TLS handshake: " + e.getMessage(), e);
-            }
-            if (url.tls() && responds(plain.getInetAddress(), url)) {
-                throw new RefusedException("TLS handshake failed: " + e.getMessage(), e);
+            if (verified || kind.isPresent()) {
+                String step = verified ? "refused after the TLS handshake: " : "TLS handshake failed: ";
+                throw new RefusedException(kind.orElse(PeerKind.UNKNOWN), step + TlsCredentials.failureReason(e), e);
             }
             // A member with the other scheme closes the connection at once, and so does a proxy whose member is down.
             HttpUrl other = new HttpUrl(url.host(), url.port(), !url.tls());
-            throw responds(plain.getInetAddress(), other)
-                    ? new RefusedException("wrong scheme: it responds at " + other, null)
-                    : e;
+            PeerKind otherKind = probe(plain.getInetAddress(), other, clusterId).orElseThrow(() -> e);
+            throw new RefusedException(otherKind, "wrong scheme: it responds at " + other, null);
         }
     }
 
-    /** Nothing of the response is used, because its sender is not verified. */
-    private static boolean responds(InetAddress address, HttpUrl url) {
+    /** Asks without verifying the other end. Empty if it does not respond with the scheme of the URL. */
+    private static Optional<PeerKind> probe(InetAddress address, HttpUrl url, long clusterId) {
         try (Socket socket = new Socket()) {
             connect(socket, address, url);
-            if (url.tls()) {
-                return PeerTls.isSpokenAt(socket);
-            }
-            request(socket);
-            return true;
+            return Optional.of(
+                    url.tls() ? PeerKind.ofHandshake(socket, url.host(), clusterId) : kind(request(socket), clusterId));
         } catch (IOException e) {
-            return false;
+            return Optional.empty();
         }
+    }
+
+    private static PeerKind kind(Response response, long clusterId) {
+        if (response.type() != FrameType.CLUSTER_INFO) {
+            return PeerKind.MEMBER;
+        }
+        ClusterInfo cluster = ClusterInfo.decode(response.payload());
+        boolean founding = cluster.members().stream().noneMatch(MemberRow::started);
+        return founding && cluster.clusterId() == clusterId ? PeerKind.FOUNDER : PeerKind.MEMBER;
     }
 
     private static Response request(Socket socket) throws IOException {

@@ -11,6 +11,9 @@ public interface LocalMembers {
     /** Whether the member with this id was removed. */
     boolean wasRemoved(long member);
 
+    /** Whether no member has published its name yet, which each does as soon as the cluster has a quorum. */
+    boolean isFounding();
+
     /** Peer URLs of this member; empty if they are not known yet. */
     List<HttpUrl> ownUrls();
 

@@ -8,25 +8,21 @@ import io.vertx.core.Vertx;
 import io.vertx.core.net.ConnectOptions;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetSocket;
+import io.vertx.core.net.ServerSSLOptions;
 import io.vertx.core.net.SocketAddress;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.UnknownHostException;
-import java.nio.ByteBuffer;
-import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
-import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +35,6 @@ import org.jspecify.annotations.Nullable;
 public record PeerTls(
         @Nullable TlsCredentials credentials, boolean checksAddresses, Supplier<Stream<HttpUrl>> memberUrls) {
     private static final String MISSING = " needs a certificate: add --peer-cert-file and --peer-key-file";
-    private static final int HANDSHAKE_RECORD = 22;
 
     /** Creates the settings of a member that accepts no connections. */
     public PeerTls(@Nullable TlsCredentials credentials, boolean checksAddresses) {
@@ -93,29 +88,18 @@ public record PeerTls(
         return secure;
     }
 
-    /** Whether the other end of a blocking socket replies to the first message of a handshake. Needs no certificates. */
-    static boolean isSpokenAt(Socket socket) throws IOException {
-        SSLEngine engine;
-        try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, new TrustManager[0], null);
-            engine = context.createSSLEngine();
-        } catch (GeneralSecurityException e) {
-            throw new IOException(e);
-        }
-        engine.setUseClientMode(true);
-        ByteBuffer hello = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
-        engine.wrap(ByteBuffer.allocate(0), hello);
-        socket.getOutputStream().write(hello.array(), 0, hello.position());
-        return socket.getInputStream().read() == HANDSHAKE_RECORD;
-    }
-
-    /** Completes when a connecting member has proved its identity. Nothing is read from the socket before. */
-    Future<Void> accept(Vertx vertx, NetSocket socket) {
+    /**
+     * Completes when a connecting member has proved its identity. Nothing is read from the socket before.
+     *
+     * @param protocols the result of {@link PeerKind#protocols}
+     */
+    Future<Void> accept(Vertx vertx, NetSocket socket, List<String> protocols) {
         if (credentials == null) {
             return Future.failedFuture("no certificate");
         }
-        return socket.upgradeToSsl(credentials.serverOptions()).compose(v -> {
+        ServerSSLOptions options = credentials.serverOptions().copy();
+        options.setUseAlpn(true).setApplicationLayerProtocols(protocols);
+        return socket.upgradeToSsl(options).compose(v -> {
             X509Certificate certificate = certificate(socket);
             if (certificate == null || !checksAddresses) {
                 return Future.succeededFuture();

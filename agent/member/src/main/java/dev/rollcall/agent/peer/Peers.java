@@ -83,6 +83,7 @@ public final class Peers implements PeerCalls {
     private final PeerHandshake handshake;
     private final LocalMembers local;
     private final long self;
+    private final long clusterId;
     private final HostResolver resolver;
     private final PeerLink.Parts linkParts;
     private final Map<Long, Links> links = new ConcurrentHashMap<>();
@@ -150,6 +151,7 @@ public final class Peers implements PeerCalls {
         this.context = vertx.getOrCreateContext();
         this.events = events;
         this.self = identity.memberId();
+        this.clusterId = identity.clusterId();
         this.local = members;
         this.handshake = new PeerHandshake(vertx, identity, members);
         NetClientOptions options = new NetClientOptions().setConnectTimeout(1_000);
@@ -447,7 +449,8 @@ public final class Peers implements PeerCalls {
                     log.debug("peer connection from {}: {}", socket.remoteAddress(), TlsCredentials.failureReason(e)));
             if (encrypted) {
                 socket.pause();
-                tls.accept(vertx, socket).onComplete(v -> read(), this::unverified);
+                tls.accept(vertx, socket, PeerKind.protocols(clusterId, local.isFounding()))
+                        .onComplete(v -> read(), this::unverified);
             } else {
                 read();
             }

@@ -92,6 +92,7 @@ class PeersTest {
         final Set<Long> removed = ConcurrentHashMap.newKeySet();
         final long id;
         final Peers peers;
+        volatile boolean founding = true;
 
         TestMember(long id, long cluster, UUID directory) {
             this(id, cluster, directory, Map.of());
@@ -147,6 +148,11 @@ class PeersTest {
         @Override
         public boolean wasRemoved(long member) {
             return removed.contains(member);
+        }
+
+        @Override
+        public boolean isFounding() {
+            return founding;
         }
 
         @Override
@@ -304,6 +310,41 @@ class PeersTest {
     }
 
     @Test
+    void founderIsRecognizedWithoutTrust() throws Exception {
+        encrypt(1, certificates("other"), LOCAL, LOCAL);
+        encrypt(2, certificates("ca"), LOCAL, LOCAL);
+        PeerTls own = Objects.requireNonNull(tls.get(1L));
+        TestMember untrusted = member(1);
+        TestMember rejecting = member(2);
+        for (TestMember peer : List.of(untrusted, rejecting)) {
+            HttpUrl url = url(peer.id);
+            assertEquals(PeerKind.FOUNDER, kind(url, own, CLUSTER));
+            assertEquals(PeerKind.FOUNDER, kind(new HttpUrl(url.host(), url.port()), PLAIN, CLUSTER));
+            assertEquals(PeerKind.MEMBER, kind(url, own, CLUSTER + 1));
+            peer.founding = false;
+            assertEquals(PeerKind.MEMBER, kind(url, own, CLUSTER));
+        }
+    }
+
+    @Test
+    void proxyThatEndsTlsIsOfUnknownKind() throws Exception {
+        encrypt(1, certificates("ca"), LOCAL, LOCAL);
+        PeerTls own = Objects.requireNonNull(tls.get(1L));
+        var options = Objects.requireNonNull(own.credentials()).serverOptions();
+        Await.value(vertx.createNetServer()
+                .connectHandler(socket -> socket.pause().upgradeToSsl(options).onComplete(done -> socket.close()))
+                .listen(url(1).port(), "127.0.0.1"));
+        assertEquals(PeerKind.UNKNOWN, kind(url(1), own, CLUSTER));
+        assertEquals(PeerKind.UNKNOWN, kind(url(1), PLAIN, CLUSTER));
+    }
+
+    private static PeerKind kind(HttpUrl url, PeerTls own, long clusterId) {
+        return assertThrows(
+                        ClusterInfoRequest.RefusedException.class, () -> ClusterInfoRequest.send(url, own, clusterId))
+                .kind();
+    }
+
+    @Test
     void memberWithTheOtherSchemeCountsAsRunning() throws Exception {
         encrypt(1, certificates("ca"), LOCAL, LOCAL);
         member(1);
@@ -311,10 +352,11 @@ class PeersTest {
         PeerTls encrypted = Objects.requireNonNull(tls.get(1L));
         for (HttpUrl right : List.of(url(1), url(2))) {
             HttpUrl wrong = new HttpUrl(right.host(), right.port(), !right.tls());
-            Exception refused = assertThrows(
+            var refused = assertThrows(
                     ClusterInfoRequest.RefusedException.class,
                     () -> ClusterInfoRequest.send(wrong, wrong.tls() ? encrypted : PLAIN));
             assertEquals("wrong scheme: it responds at " + right, refused.getMessage());
+            assertEquals(PeerKind.MEMBER, refused.kind());
         }
     }
 

@@ -5,8 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.rollcall.agent.process.LiveCluster;
 import dev.rollcall.agent.process.LiveCluster.Node;
+import dev.rollcall.agent.tls.CertificateAuthority.Use;
+import dev.rollcall.agent.tls.CertificateAuthority.Validity;
+import dev.rollcall.agent.tls.CertificateDirectory;
+import dev.rollcall.agent.tls.TlsSettings;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +28,7 @@ class SecondClusterIT {
             List<Node> all = List.of(cluster.node("n3"), added, old);
             old.process.signal("STOP");
             added.start("new", all);
-            added.awaitLog("waits for a peer that runs");
+            added.awaitLog("for a peer that runs and may belong to another cluster");
             old.process.signal("CONT");
             assertEquals(1, added.process.awaitExit());
             added.awaitLog("rollcall member add n2 --learner --peer-urls " + added.peer);
@@ -38,5 +45,50 @@ class SecondClusterIT {
             added.awaitLog("ready to serve client requests");
             assertEquals(cluster.list(old, true), cluster.list(added, true));
         }
+    }
+
+    @Test
+    void wrongCertificateHoldsUpOnlyItsOwnVoter(@TempDir Path directory) throws IOException {
+        try (LiveCluster cluster = new LiveCluster(directory)) {
+            Node wrong = encrypt(cluster.node("n1"), directory.resolve("other"));
+            Node second = encrypt(cluster.node("n2"), directory.resolve("ca"));
+            Node third = encrypt(cluster.node("n3"), directory.resolve("ca"));
+            List<Node> all = List.of(wrong, second, third);
+            wrong.start("new", all);
+            wrong.awaitLog("outage started: member");
+            second.start("new", all);
+            third.start("new", all);
+            cluster.awaitServing(second);
+            cluster.awaitServing(third);
+            second.awaitLog("founding a cluster without a peer that runs");
+            assertFalse(second.process.log().contains("has no data and waits"), second.process.log());
+
+            wrong.process.kill();
+            wrong.wipe();
+            wrong.start("new", all);
+            wrong.awaitLog("waits for a peer that has a cluster already");
+            assertFalse(Files.exists(wrong.data.resolve("log.db")));
+            encrypt(wrong, directory.resolve("ca"));
+            cluster.awaitServing(wrong);
+        }
+    }
+
+    /** Writes or replaces the peer certificates of a node, which then trusts only this authority. */
+    private static Node encrypt(Node node, Path authority) throws IOException {
+        Validity valid = Validity.of(Duration.ofDays(1));
+        CertificateDirectory issuer = CertificateDirectory.open(authority, "ca", valid);
+        TlsSettings.KeyFiles own = issuer.issue(node.name, null, Use.PEER, List.of("127.0.0.1"), valid);
+        node.peer = node.peer.replace("http:", "https:");
+        node.flags = List.of(
+                "--peer-client-cert-auth",
+                fileFlag(node, "--peer-cert-file", own.certificate()),
+                fileFlag(node, "--peer-key-file", own.key()),
+                fileFlag(node, "--peer-trusted-ca-file", issuer.caFile()));
+        return node;
+    }
+
+    private static String fileFlag(Node node, String flag, String source) throws IOException {
+        Path copy = node.data.resolveSibling(node.name + flag);
+        return flag + "=" + Files.copy(Path.of(source), copy, StandardCopyOption.REPLACE_EXISTING);
     }
 }

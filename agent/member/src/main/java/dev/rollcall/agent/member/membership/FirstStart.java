@@ -5,6 +5,7 @@ import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.peer.ClusterInfo;
 import dev.rollcall.agent.peer.ClusterInfoRequest;
+import dev.rollcall.agent.peer.PeerKind;
 import dev.rollcall.agent.peer.PeerTls;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.sqlite.DataDirectory;
@@ -31,12 +32,14 @@ import org.slf4j.LoggerFactory;
  * is the one that the flags mean, a voter with {@code --voters} joins it: the list has grown, or the voter has lost its disk.
  *
  * <p>A peer that is down must not prevent a founding, but it may be a single voter that restarts with the longer list. With
- * {@code --voters}, the others therefore give the peer with the lowest name some time.
+ * {@code --voters}, the others therefore give the peer with the lowest name some time. Nor must a founder with a wrong
+ * certificate prevent it, or a process that never says what it is.
  */
 public final class FirstStart {
     private static final Logger log = LoggerFactory.getLogger(FirstStart.class);
     private static final Duration RETRY = Duration.ofMillis(500);
     static final Duration FIRST_PEER_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration UNKNOWN_PEER_TIMEOUT = Duration.ofSeconds(60);
 
     /** What the voter does next. */
     public sealed interface Decision {}
@@ -44,8 +47,20 @@ public final class FirstStart {
     /** Start as the flags say. */
     record Proceed() implements Decision {}
 
-    /** Ask the peers again. */
-    record Wait(String reason) implements Decision {}
+    /**
+     * Ask the peers again.
+     *
+     * @param limited whether this wait ends by itself; only such time counts towards a timeout
+     */
+    record Wait(String reason, boolean limited) implements Decision {
+        static Wait unlimited(String reason) {
+            return new Wait(reason, false);
+        }
+
+        static Wait upTo(Duration timeout, String reason) {
+            return new Wait("up to " + timeout.toSeconds() + " s " + reason, true);
+        }
+    }
 
     /**
      * Join as a new member, like an agent with {@code --role auto}.
@@ -92,7 +107,13 @@ public final class FirstStart {
                 reported = wait.reason();
                 log.info("{} has no data and waits {}", config.name(), reported);
             }
+            if (!wait.limited()) {
+                startNanos = System.nanoTime();
+            }
             LockSupport.parkNanos(RETRY.toNanos());
+            if (config.peerTls() != null) {
+                config.peerTls().refresh();
+            }
         }
     }
 
@@ -101,12 +122,13 @@ public final class FirstStart {
         PeerTls tls = new PeerTls(config.peerTls(), config.peerAddresses());
         Map<HttpUrl, ClusterInfo> clusters = new ConcurrentSkipListMap<>(Comparator.comparing(HttpUrl::toString));
         Map<HttpUrl, IOException> failures = new ConcurrentSkipListMap<>(Comparator.comparing(HttpUrl::toString));
+        long ownId = InitialCluster.of(config).identity().clusterId();
         Executor threads = task -> new Thread(task, "first-start").start();
         List<CompletableFuture<Void>> requests = new ArrayList<>();
         for (HttpUrl url : config.bootstrap().peerUrlsWithout(config.name())) {
             Runnable request = () -> {
                 try {
-                    clusters.put(url, request(url, tls));
+                    clusters.put(url, request(url, tls, ownId));
                 } catch (IOException e) {
                     failures.put(url, e);
                 }
@@ -118,11 +140,11 @@ public final class FirstStart {
     }
 
     /** Connects twice before a peer counts as down, because one lost packet or a pause exceeds the timeout. */
-    private static ClusterInfo request(HttpUrl url, PeerTls tls) throws IOException {
+    private static ClusterInfo request(HttpUrl url, PeerTls tls, long ownId) throws IOException {
         try {
-            return ClusterInfoRequest.send(url, tls);
+            return ClusterInfoRequest.send(url, tls, ownId);
         } catch (ConnectException e) {
-            return ClusterInfoRequest.send(url, tls);
+            return ClusterInfoRequest.send(url, tls, ownId);
         }
     }
 
@@ -148,7 +170,7 @@ public final class FirstStart {
         }
         if (existing) {
             return clusters.isEmpty()
-                    ? new Wait("for a member of its cluster: " + describeFailures()
+                    ? Wait.unlimited("for a member of its cluster: " + describeFailures()
                             + "; if no member has data, start all with --initial-cluster-state new")
                     : new Proceed();
         }
@@ -168,22 +190,35 @@ public final class FirstStart {
                                 + " --data-dir, or take that peer off the list. To restore one, restore the snapshot on every voter");
             }
         });
-        if (failures.values().stream().anyMatch(ClusterInfoRequest.RefusedException.class::isInstance)) {
-            return new Wait("for a peer that runs and may belong to another cluster: " + describeFailures()
-                    + "; correct its URL, the certificates or the cause in its log, or stop it");
+        String advice = describeFailures() + "; correct its URL, the certificates or the cause in its log";
+        if (isAnyPeer(PeerKind.MEMBER)) {
+            return Wait.unlimited("for a peer that has a cluster already: " + advice + ", or stop it");
+        }
+        if (isAnyPeer(PeerKind.UNKNOWN) && waited.compareTo(UNKNOWN_PEER_TIMEOUT) < 0) {
+            return Wait.upTo(UNKNOWN_PEER_TIMEOUT, "for a peer that runs and may belong to another cluster: " + advice);
         }
         Map<String, List<HttpUrl>> listed = config.bootstrap().initialCluster();
         var first = Collections.min(listed.entrySet(), Map.Entry.comparingByKey());
         if (LostDisk.isReplaceable(config)
                 && failures.keySet().containsAll(first.getValue())
+                && first.getValue().stream().noneMatch(url -> isPeer(url, PeerKind.FOUNDER))
                 && waited.compareTo(FIRST_PEER_TIMEOUT) < 0) {
-            return new Wait("up to " + FIRST_PEER_TIMEOUT.toSeconds() + " s for " + first.getKey()
-                    + ", which may have a cluster already");
+            return Wait.upTo(FIRST_PEER_TIMEOUT, "for " + first.getKey() + ", which may have a cluster already");
         }
-        if (!failures.isEmpty()) {
+        if (isAnyPeer(PeerKind.FOUNDER) || isAnyPeer(PeerKind.UNKNOWN)) {
+            log.warn("founding a cluster without a peer that runs: {}", advice);
+        } else if (!failures.isEmpty()) {
             log.info("founding a cluster without a response from {}", describeFailures());
         }
         return new Proceed();
+    }
+
+    private boolean isAnyPeer(PeerKind kind) {
+        return failures.keySet().stream().anyMatch(url -> isPeer(url, kind));
+    }
+
+    private boolean isPeer(HttpUrl url, PeerKind kind) {
+        return failures.get(url) instanceof ClusterInfoRequest.RefusedException refused && refused.kind() == kind;
     }
 
     private Decision join(ClusterInfo cluster, boolean voteMissing) {
@@ -205,7 +240,7 @@ public final class FirstStart {
     }
 
     private static Wait waitForQuorum(ClusterInfo cluster) {
-        return new Wait(
+        return Wait.unlimited(
                 "for a quorum of " + describe(cluster) + ": start or restore those; to found a new cluster, give all"
                         + " voters the same --initial-cluster and --initial-cluster-token and an empty --data-dir");
     }

@@ -32,6 +32,11 @@ public record LocalMemberTable(MemberFiles files, MemberAddress address, Supplie
     }
 
     @Override
+    public boolean isFounding() {
+        return members().rows().stream().noneMatch(MemberRow::started);
+    }
+
+    @Override
     public Map<Long, UUID> boundDirectories() {
         return files.log().boundDirectories();
     }

@@ -7,6 +7,7 @@ import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.peer.ClusterInfo;
 import dev.rollcall.agent.peer.ClusterInfoRequest;
+import dev.rollcall.agent.peer.PeerKind;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import java.io.IOException;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class FirstStartTest {
     /**
      * The voter c starts with the list a, b, c. A cluster is written as its founders and its members. Capitals have not started,
-     * and a question mark means that it has no quorum.
+     * and a question mark means that it has no quorum. A peer that refuses is written as its {@link PeerKind}.
      */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -32,7 +33,14 @@ class FirstStartTest {
             new      | 3      | 0      | down     | abc:ABC? | Wait
             new      | 3      | 20     | down     | abc:ABC? | Proceed
             new      | 3      | 0      | down     | abc:abC  | Proceed
-            new      | 0      | 99     | refuses  | abc:ABC? | Wait
+            new      | 0      | 99     | MEMBER   | abc:ABC? | Wait
+            new      | 3      | 99     | FOUNDER  | MEMBER   | Wait
+            new      | 0      | 0      | FOUNDER  | down     | Proceed
+            new      | 3      | 0      | FOUNDER  | down     | Proceed
+            new      | 3      | 0      | down     | FOUNDER  | Wait
+            new      | 0      | 59     | UNKNOWN  | abc:ABC? | Wait
+            new      | 3      | 60     | UNKNOWN  | abc:ABC? | Proceed
+            existing | 3      | 99     | UNKNOWN  | FOUNDER  | Wait
             new      | 0      | 0      | a:a      | down     | error
             new      | 0      | 0      | abc:ABC? | b:b      | error
             new      | 3      | 0      | abc:ABC? | bxy:bxy  | error
@@ -59,7 +67,8 @@ class FirstStartTest {
         Map.of(url("a"), a, url("b"), b).forEach((url, text) -> {
             switch (text) {
                 case "down" -> failures.put(url, new ConnectException(text));
-                case "refuses" -> failures.put(url, new ClusterInfoRequest.RefusedException(text, null));
+                case "FOUNDER", "MEMBER", "UNKNOWN" ->
+                    failures.put(url, new ClusterInfoRequest.RefusedException(PeerKind.valueOf(text), text, null));
                 default -> {
                     String[] parts = text.split("[:?]", -1);
                     long id = parts[0].equals("abc")
