@@ -16,7 +16,7 @@ import javax.net.ssl.X509TrustManager;
  * What a new voter can learn about a peer that does not describe its cluster to it.
  *
  * <p>With TLS, the peer says so by its choice of an application protocol (ALPN), which precedes the certificates. The choice is
- * not verified, so it may only decide whether the voter waits. Someone who can forge it can also make the peer look down.
+ * not verified, so it may only decide whether the voter waits. An attacker who can forge it can also make the peer look down.
  */
 public enum PeerKind {
     /** It founds the same cluster, and has not had a quorum yet. */
