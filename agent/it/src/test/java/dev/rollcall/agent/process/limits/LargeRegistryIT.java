@@ -148,7 +148,9 @@ class LargeRegistryIT {
             put(from, from + 100, i -> "s" + i / 10);
             assertEquals(10, client.endpoints("s1"));
         }
-        assertEquals("used", client.table().getString("holds"));
+        Await.until(
+                "the agent has received enough to hold only what is used",
+                () -> client.table().getString("holds").equals("used"));
         assertEquals(0, client.monitor().metric("rollcall_table_holds_all"));
         assertTrue(client.dig("s2000").contains("ANSWER: 10,"));
         assertTrue(client.dig("none").contains("NXDOMAIN"));
