@@ -90,8 +90,7 @@ final class Forwarder {
      * @param tcp whether to try TCP first; over UDP, servers such as Consul omit records without marking the response
      */
     void forward(DnsQuery query, boolean tcp, Outcome outcome) {
-        if (pending.incrementAndGet() > MAX_PENDING) {
-            pending.decrementAndGet();
+        if (pending.getAndUpdate(count -> Math.min(count + 1, MAX_PENDING)) == MAX_PENDING) {
             metrics.forwardingRefused.increment();
             outcome.complete(null);
             return;

@@ -93,6 +93,23 @@ class ForwarderTest {
     }
 
     @Test
+    void refusedQueryNeverCountsAsPending() throws Exception {
+        HostPort silent = server((context, packet) -> {});
+        Forwarder forwarder = new Forwarder(loop.next(), "--dns-recursor", List.of(silent), LONG_TIMEOUT_MS, metrics);
+        // On the event loop, so that no query ends meanwhile.
+        var flood = loop.submit(() -> {
+            for (int i = 0; i < 2_000_000; i++) {
+                forwarder.forward(QUERY, false, response -> {});
+            }
+            return forwarder.pending();
+        });
+        while (!flood.isDone()) {
+            assertTrue(forwarder.pending() <= Forwarder.MAX_PENDING);
+        }
+        assertEquals(Forwarder.MAX_PENDING, flood.get());
+    }
+
+    @Test
     void triesEveryServer() throws Exception {
         List<HostPort> servers = new ArrayList<>();
         for (int code : new int[] {2, 2, 2, 0}) {
