@@ -4,6 +4,7 @@ import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import io.netty.channel.ConnectTimeoutException;
+import io.netty.handler.codec.http2.Http2Exception;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpClosedException;
@@ -63,6 +64,7 @@ final class TransportErrors {
     static boolean isBroken(Throwable cause) {
         return cause instanceof HttpClosedException
                 || cause instanceof StreamResetException
+                || cause instanceof Http2Exception // also for a request that was not completely sent
                 || cause instanceof IOException;
     }
 

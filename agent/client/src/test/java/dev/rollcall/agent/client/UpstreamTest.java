@@ -305,6 +305,25 @@ class UpstreamTest {
         assertEquals(0, two.executions(EtcdMethod.PUT));
     }
 
+    /** The requests exceed the window of HTTP/2, so their rest is still waiting to be sent when the connection closes. */
+    @Test
+    void failsOverWhileRequestsAreBeingSent() {
+        FreezableProxy proxy = new FreezableProxy(server, ServerFixture.endpoint(server.serve(one)));
+        Upstream upstream = preferring(proxy.endpoint(), ServerFixture.endpoint(server.serve(two)));
+        read(upstream);
+        proxy.freeze();
+        ByteString key = ByteString.copyFrom(new byte[1_200_000]);
+        PutRequest put = PutRequest.newBuilder().setKey(key).build();
+        RangeRequest get = RangeRequest.newBuilder().setKey(key).build();
+        Future<Throwable> write = error(() -> unary(upstream, EtcdMethod.PUT, put));
+        server.call(() -> unary(upstream, EtcdMethod.RANGE, get));
+        assertEquals(1, two.executions(EtcdMethod.RANGE));
+        assertEquals(
+                EtcdError.TIMEOUT_CONNECTION_LOST.text(),
+                ServerFixture.await(write).getMessage());
+        assertEquals(0, two.executions(EtcdMethod.PUT));
+    }
+
     @Test
     void failsOverFromHungEndpointWithIdleStreams() {
         FreezableProxy proxy = new FreezableProxy(server, ServerFixture.endpoint(server.serve(one)));
