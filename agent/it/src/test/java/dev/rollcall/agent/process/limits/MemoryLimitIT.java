@@ -74,7 +74,7 @@ class MemoryLimitIT {
     static List<Arguments> voterLimits() {
         return NativeExecutable.UNDER_TEST
                 ? List.of(Arguments.of(96, false), Arguments.of(128, false), Arguments.of(256, false))
-                : List.of(Arguments.of(128, false), Arguments.of(128, true), Arguments.of(256, true));
+                : List.of(Arguments.of(120, false), Arguments.of(128, true), Arguments.of(256, true));
     }
 
     static List<Boolean> archives() {
