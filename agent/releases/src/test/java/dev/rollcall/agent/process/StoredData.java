@@ -121,7 +121,7 @@ final class StoredData {
         return changes;
     }
 
-    private static JsonArray leases(StoreClient store) {
+    static JsonArray leases(StoreClient store) {
         TreeSet<String> leases = new TreeSet<>();
         for (var listed : store.call(
                         EtcdMethod.LEASE_LEASES, LeaseLeasesRequest.newBuilder(), LeaseLeasesResponse.parser())

@@ -43,12 +43,23 @@ class StoredDataIT {
                         .replace("127.0.0.1:" + expected.getInteger("port"), "127.0.0.1:" + agent.clientPort());
                 Files.writeString(services, saved);
             }
+            // The stored alarm keeps the agent from writing, so the next start must find the same state.
+            try (StoreClient store = start(agent, expected)) {
+                assertCurrentState(release, expected, agent, store);
+            }
+            agent.kill();
             for (boolean restarted : new boolean[] {false, true}) {
                 try (StoreClient store = start(agent, expected)) {
-                    assertContent(release, expected, agent, store, restarted);
+                    assertHistory(release, expected, store, restarted);
+                    if (!restarted) { // without the alarm, the agent moves its own services to a new lease
+                        assertCurrentState(release, expected, agent, store);
+                    }
                     assertEquals(expected.getJsonArray("cluster"), StoredData.cluster(store));
                     store.alarm(AlarmAction.DEACTIVATE);
                     store.put("written", "by this build", 0);
+                    if (!restarted && release.since(StoredRouting.SINCE)) {
+                        awaitOwnInstance(store, expected.getLong("revision"));
+                    }
                     if (expected.containsKey("merged")) {
                         awaitPage(agent, "/v1/agent/services", expected.getValue("services"));
                         expected.getJsonObject("localPages")
@@ -78,6 +89,14 @@ class StoredDataIT {
                 agent.kill();
             }
         }
+    }
+
+    private static void awaitOwnInstance(StoreClient store, long storedRevision) {
+        Await.until(
+                "the agent has registered its own service again",
+                () -> store.all(0).getKvsList().stream()
+                        .anyMatch(pair -> pair.getKey().toStringUtf8().startsWith("rollcall/instances/own-api")
+                                && pair.getModRevision() > storedRevision));
     }
 
     private static void assertLoadsUsedServices(AgentProcess voter, Path directory) throws IOException {
@@ -116,7 +135,8 @@ class StoredDataIT {
                 AgentProcess agent = agent(directory)) {
             for (boolean restarted : new boolean[] {false, true}) {
                 try (StoreClient store = start(agent, expected)) {
-                    assertContent(release, expected, agent, store, restarted);
+                    assertHistory(release, expected, store, restarted);
+                    assertCurrentState(release, expected, agent, store);
                     store.put("written", "by this build", 0);
                     if (restarted && release.since(StoredRouting.SINCE)) {
                         store.call(EtcdMethod.AUTH_DISABLE, AuthDisableRequest.newBuilder());
@@ -165,25 +185,31 @@ class StoredDataIT {
         return store;
     }
 
-    private static void assertContent(
-            Release release, JsonObject expected, AgentProcess agent, StoreClient store, boolean restarted)
-            throws IOException {
+    /** Compares the stored revisions and the users, which an agent's own writes do not change. */
+    private static void assertHistory(Release release, JsonObject expected, StoreClient store, boolean restarted) {
+        JsonObject content = expected.getJsonObject("content").copy();
+        content.remove("leases");
         long revision = expected.getLong("revision");
         assertContains(
                 "content",
-                expected.getValue("content"),
+                content,
                 StoredData.content(store, expected.getLong("compacted"), revision, expected.getBoolean("users")));
         if (!release.name().equals(OTHER_HASH)) {
             assertEquals(expected.getInteger("hash"), StoredData.hash(store, revision), "hashkv");
-        }
-        expected.getJsonObject("pages").forEach(page -> awaitPage(agent, page.getKey(), page.getValue()));
-        if (release.since(StoredRouting.SINCE)) {
-            StoredRouting.assertEffects(agent);
         }
         assertEquals(
                 restarted,
                 store.all(0).getKvsList().stream()
                         .anyMatch(pair -> pair.getKey().toStringUtf8().equals("written")));
+    }
+
+    private static void assertCurrentState(Release release, JsonObject expected, AgentProcess agent, StoreClient store)
+            throws IOException {
+        assertContains("leases", expected.getJsonObject("content").getValue("leases"), StoredData.leases(store));
+        expected.getJsonObject("pages").forEach(page -> awaitPage(agent, page.getKey(), page.getValue()));
+        if (release.since(StoredRouting.SINCE)) {
+            StoredRouting.assertEffects(agent);
+        }
     }
 
     private static void awaitPage(AgentProcess agent, String path, Object expected) {
