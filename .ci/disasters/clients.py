@@ -77,6 +77,7 @@ class Client:
     program: str | None  # which has to be installed
     port: int
     start: Callable[[Launcher], None] | None  # None for DNS, which has no gateway
+    has_standby: bool = True
 
     def address(self) -> tuple[str, int]:
         return "127.0.0.1" if self.start else first_record(), self.port
@@ -101,7 +102,7 @@ CLIENTS = {
     "vertx": Client("Vert.x", "java", 8003, Launcher.vertx),
     "dns": Client("DNS", None, 8080, None),
     "grpc": Client("gRPC", GRPC_PYTHON, 8004, Launcher.grpc),
-    "traefik": Client("Traefik", "traefik", 8005, Launcher.traefik),
+    "traefik": Client("Traefik", "traefik", 8005, Launcher.traefik, has_standby=False),
     "haproxy": Client("HAProxy", "haproxy", 8006, Launcher.haproxy),
     "spring": Client("Spring", "mvn", 8007, Launcher.spring),
 }

@@ -13,7 +13,7 @@ from pathlib import Path
 from .agents import Agents
 from .clients import CLIENTS
 from .network import DrillError, Network
-from .rows import NEVER_WRONG, Row
+from .rows import NEVER_WRONG, WEST, Row
 from .stage import Stage
 
 PRELUDE_SECONDS = 20
@@ -117,7 +117,11 @@ class Play:
             failed = [request for request in load.requests
                       if not request.instance and request.ended > began and request.began < stage.struck_at + WINDOW_SECONDS]
             sent = sum(bool(stage.capture.destinations[request.id] & lost) for request in failed)
-            too_many = name != "dns" and limit is not None and len(failed) - sent > limit
+            avoidable = len(failed) - sent
+            if self.row.right == WEST and not CLIENTS[name].has_standby:
+                # Such a gateway knows no living instance until the list is right.
+                avoidable = sum(request.began > stage.struck_at + (self.result.wrong_for or 0) for request in failed)
+            too_many = name != "dns" and limit is not None and avoidable > limit
             self.result.failures[name] = Failures(len(failed), sent, too_many)
             if too_many:
                 self.result.problems.append(f"{CLIENTS[name].title} has failed {len(failed)} requests, the last with {failed[-1].response}")

@@ -126,6 +126,25 @@ class DisastersTest {
     }
 
     @Test
+    void servicesStayInUseWhileAClientWatchesTheHealthOfAll() {
+        EndpointTable table = east.sidecar().table;
+        for (int i = 0; i < 8; i++) {
+            table.uses().noteHealthWatch();
+            table.expireUses();
+            events.run(600_000);
+        }
+        loseQuorum();
+        kill(Outcome.FAIL, "e1", "e2", "e3");
+        events.run(13_000);
+        assertEquals("w1", east.sidecar().find("web"));
+
+        events.run(180_000);
+        long probes = table.probes();
+        events.run(60_000);
+        assertEquals(probes, table.probes());
+    }
+
+    @Test
     void agentThatReachesNothingKeepsALongListWhole() {
         IntStream.range(4, 300).forEach(number -> east.set("web", "e" + number, Status.PASSING));
         events.run(5_000);

@@ -198,6 +198,11 @@ public final class Catalog {
 
     /** Runs a query over all services, or lets a voter answer it if this agent does not hold them. */
     public void orVoter(ApiRequest request, Runnable query) {
+        orVoter(request, reset -> {}, query);
+    }
+
+    /** @param onForwarded receives a task that withdraws the request from the voter, and runs the query instead */
+    public void orVoter(ApiRequest request, Consumer<Runnable> onForwarded, Runnable query) {
         Throwable error = table.storeError();
         if (isLocal() || parent != null || (error != null && StoreErrors.isDenied(error))) {
             query.run();
@@ -210,7 +215,7 @@ public final class Catalog {
         scope.coversAll()
                 .map(all -> {
                     if (all) {
-                        forwarding.handle(request, table.isOutdated(), onRevoked, query);
+                        forwarding.handle(request, table.isOutdated(), onRevoked.andThen(onForwarded), query);
                     } else {
                         query.run();
                     }

@@ -16,7 +16,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,6 +62,30 @@ final class DoubtReview {
      * @param used the services that clients use, and that may have unconfirmed endpoints
      */
     record Source(String site, EndpointTable table, Doubt.Reason reason, Set<String> used) {
+        static Source local(EndpointTable table) {
+            TableModel model = table.parts.model();
+            Set<String> withSuspects = model.doubts.servicesWithSuspects();
+            if (table.isOfAnotherSite()) {
+                // A whole site uses what its importer holds. After a loss of the link, its own agents probe.
+                return new Source(table.parts.protection().site, table, Doubt.Reason.NONE, Set.copyOf(withSuspects));
+            }
+            Doubt.Reason ofStore = table.isUnconfirmed() ? Doubt.Reason.NO_STORE : Doubt.Reason.NONE;
+            Doubt.Reason reason = table.isFromDisk() ? Doubt.Reason.SAVED : ofStore;
+            return of("", table, reason, () -> withSuspects.stream().filter(model::isLookedUp));
+        }
+
+        /** @param alsoUsed the services that are used in other ways than {@link EndpointTable#used} */
+        static Source of(String site, EndpointTable table, Doubt.Reason reason, Supplier<Stream<String>> alsoUsed) {
+            boolean confirmed = reason == Doubt.Reason.NONE;
+            Set<String> withSuspects = table.parts.model().doubts.servicesWithSuspects();
+            Set<String> names = confirmed && withSuspects.isEmpty()
+                    ? Set.of()
+                    : Stream.concat(table.used(), alsoUsed.get())
+                            .filter(name -> !confirmed || withSuspects.contains(name))
+                            .collect(Collectors.toSet());
+            return new Source(site, table, reason, names);
+        }
+
         Doubts doubts() {
             return table.parts.model().doubts;
         }
@@ -102,7 +128,7 @@ final class DoubtReview {
 
     private void run() {
         dueMs = Long.MAX_VALUE;
-        Source own = local.source();
+        Source own = Source.local(local);
         List<Source> sources = new ArrayList<>(local.sites().sources(own.reason()));
         // The copies come first, so that a list fails over only to endpoints whose results it has.
         sources.add(own);
@@ -128,9 +154,8 @@ final class DoubtReview {
         groups.forEach(group -> addresses.addAll(group.addresses()));
         running.follow(addresses, agents);
 
-        // Until a probe of a service succeeds, this agent may be the one that is cut off. If failures counted one by
-        // one, all
-        // traffic would go to the endpoints that happen to be probed last.
+        // Until a probe of a service succeeds, this agent may be the one that is cut off. If failures counted
+        // one by one, all traffic would go to the endpoints that happen to be probed last.
         Set<String> undecided = servicesWith(groups, address -> running.reach(address) == null);
         undecided.removeAll(servicesWith(groups, address -> running.reach(address) == Doubt.Reach.REACHED));
 

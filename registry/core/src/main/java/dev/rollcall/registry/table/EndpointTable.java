@@ -13,7 +13,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,8 +22,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
@@ -48,9 +45,6 @@ public final class EndpointTable implements Lookup {
     /** Limit of the lookups that wait for the first list of their service. */
     static final int MAX_FIRST_LOOKUPS = 1_000;
 
-    private static final long EXPIRY_CHECK_MS = 1_000;
-    private static final long CONFIRM_TIMEOUT_MS = 5_000;
-
     final HeldServices.Table parts;
     private final EventLoopExecutor loop;
     private final KeyValue store;
@@ -59,7 +53,7 @@ public final class EndpointTable implements Lookup {
     private final UpdateNotifier topics;
     private final ClientUses uses;
     private final OmissionWatch omissions;
-    private final TakenAddresses takenAddresses;
+    private final SuspectKeeper suspects;
     private final AtomicInteger firstLookups = new AtomicInteger();
     /** How many more lookups may wait for {@link #ready}. */
     private final AtomicInteger startLookups = new AtomicInteger(MAX_FIRST_LOOKUPS);
@@ -71,8 +65,6 @@ public final class EndpointTable implements Lookup {
     private @Nullable Consumer<Set<String>> onChange;
     private volatile TableScope scope;
     private volatile long assumedFleetSize;
-    private boolean expiryScheduled;
-    private boolean closed;
 
     private record Waiter(BooleanSupplier condition, Promise<Void> reached) {}
 
@@ -122,13 +114,13 @@ public final class EndpointTable implements Lookup {
         this.protection = new MassLossProtection(newProbes == null ? 0 : MassLossProtection.MAX_LOSSES);
         this.model = new TableModel(protection, loop::monotonicMs);
         this.topics = new UpdateNotifier(loop, this::heldView);
-        this.uses = new ClientUses(loop.monotonicMs());
+        this.uses = new ClientUses(loop::monotonicMs);
         this.parts = new HeldServices.Table(loop, store, model, protection, new Events());
         this.review = new DoubtReview(this, newProbes, probeIntervalMs);
-        this.scope = new TableScope(parts, topics, null);
+        this.scope = new TableScope(parts, topics, uses, null);
         this.omissions = new OmissionWatch(loop, model, () -> scope.relist());
         model.onApplied(new DeliberateDeletions(parts)::applied);
-        this.takenAddresses = new TakenAddresses(parts);
+        this.suspects = new SuspectKeeper(this);
         this.sites = new Sites(this, topics);
     }
 
@@ -193,7 +185,7 @@ public final class EndpointTable implements Lookup {
      * @return this table
      */
     public EndpointTable onDemand(OnDemand options) {
-        scope = new TableScope(parts, topics, options);
+        scope = new TableScope(parts, topics, uses, options);
         return this;
     }
 
@@ -231,11 +223,10 @@ public final class EndpointTable implements Lookup {
     /** Closes the watch; the last snapshot stays readable. */
     public void close() {
         loop.run(() -> {
-            closed = true;
             scope.close();
             sites.close();
             omissions.close();
-            takenAddresses.close();
+            suspects.close();
             review.close();
         });
     }
@@ -304,7 +295,9 @@ public final class EndpointTable implements Lookup {
     @API(status = API.Status.INTERNAL)
     public Future<Void> expireUses() {
         return loop.call(() -> {
-            uses.expire(loop.monotonicMs(), topics::hasSubscribers);
+            Predicate<String> watched = name -> uses.watched().contains(name)
+                    && (!holds(name) || snapshot().view(name).exists());
+            uses.expire(loop.monotonicMs(), watched.or(topics::hasSubscribers));
             sites.expireUses();
             return Future.succeededFuture();
         });
@@ -521,23 +514,7 @@ public final class EndpointTable implements Lookup {
      * @param user for the history; empty for none
      */
     public Future<Integer> confirmLosses(String service, String user, KeyValue writer) {
-        return loop.call(() -> {
-            ServiceView view = model.snapshot().service(service);
-            Future<Boolean> known = view.instances().isEmpty()
-                    ? LossConfirmation.isKnown(loop, store, service)
-                    : Future.succeededFuture(true);
-            return known.compose(exists ->
-                            exists ? LossConfirmation.write(loop, writer, service, user) : Future.succeededFuture(0L))
-                    .compose(revision -> {
-                        if (snapshot().holdsAll()) {
-                            return awaitRevision(revision, CONFIRM_TIMEOUT_MS);
-                        }
-                        protection.confirmed(service);
-                        parts.events().protectionChanged();
-                        return Future.succeededFuture();
-                    })
-                    .map(view.suspects());
-        });
+        return suspects.confirm(service, user, writer);
     }
 
     /**
@@ -557,48 +534,7 @@ public final class EndpointTable implements Lookup {
     /** Like {@link #restoreLosses}, on the table's loop, and also for a service with endpoints. */
     @API(status = API.Status.INTERNAL)
     public void addLosses(String service, Map<Instance, Long> lost) {
-        if (lost.isEmpty() || !snapshot().holds(service)) {
-            return;
-        }
-        long nowMs = loop.monotonicMs();
-        ServiceView view = snapshot().service(service);
-        Set<String> returned = view.instances().stream()
-                .filter(stored -> stored.status() != Status.STARTING)
-                .map(Instance::id)
-                .collect(Collectors.toSet());
-        lost.forEach((instance, ageMs) -> {
-            if (!returned.contains(instance.id()) && model.makeRoomForLoss(instance)) {
-                protection.lost(instance, nowMs - ageMs);
-            }
-        });
-        protection.decide(
-                service,
-                (int) model.stored(service).stream()
-                        .filter(Instance::isEndpoint)
-                        .count(),
-                nowMs - Collections.min(lost.values()));
-        parts.events().protectionChanged();
-        followLosses();
-    }
-
-    /** Handles new suspects, and checks once a second whether the time of a loss is over. */
-    private void followLosses() {
-        if (!closed) {
-            boolean added = protection.takeAdded();
-            takenAddresses.follow(added);
-            if (added) {
-                review.runSoon();
-            }
-        }
-        if (!expiryScheduled && !closed && !protection.isIdle()) {
-            expiryScheduled = true;
-            loop.after(EXPIRY_CHECK_MS, () -> {
-                expiryScheduled = false;
-                protection.expire(loop.monotonicMs());
-                parts.events().protectionChanged();
-                followLosses();
-            });
-        }
+        suspects.add(service, lost);
     }
 
     /**
@@ -638,33 +574,24 @@ public final class EndpointTable implements Lookup {
         assumedFleetSize = agents;
     }
 
-    /** Returns this table as its own {@link DoubtReview} sees it. */
-    DoubtReview.Source source() {
-        Set<String> withSuspects = model.doubts.servicesWithSuspects();
-        if (onChange != null) {
-            // The clients of a whole site use what its importer holds. After a loss of the link, their own agents
-            // probe.
-            return new DoubtReview.Source(protection.site, this, Doubt.Reason.NONE, Set.copyOf(withSuspects));
-        }
-        // A single failed call, as during an election, is no reason to probe.
-        boolean lasting = isStale() || ageMs() > Currency.OUTDATED_AFTER_MS;
-        Doubt.Reason reason = isFromDisk() ? Doubt.Reason.SAVED : lasting ? Doubt.Reason.NO_STORE : Doubt.Reason.NONE;
-        return source("", reason, () -> withSuspects.stream().filter(model::isLookedUp));
+    /** Whether the store has not confirmed this table for longer than an election takes. Thread-safe. */
+    @API(status = API.Status.INTERNAL)
+    public boolean isUnconfirmed() {
+        return isStale() || ageMs() > Currency.OUTDATED_AFTER_MS;
     }
 
-    /** @param alsoUsed the services that are used in other ways than {@link #used} */
-    DoubtReview.Source source(String site, Doubt.Reason reason, Supplier<Stream<String>> alsoUsed) {
-        boolean confirmed = reason == Doubt.Reason.NONE;
-        Set<String> withSuspects = model.doubts.servicesWithSuspects();
-        Set<String> names = confirmed && withSuspects.isEmpty()
-                ? Set.of()
-                : Stream.concat(used(), alsoUsed.get())
-                        .filter(name -> !confirmed || withSuspects.contains(name))
-                        .collect(Collectors.toSet());
-        return new DoubtReview.Source(site, this, reason, names);
+    /** Whether there is a health watch, and this table has all services that it keeps in {@link #uses}. Thread-safe. */
+    @API(status = API.Status.INTERNAL)
+    public boolean holdsWatched() {
+        Set<String> watched = uses.watched();
+        return !watched.isEmpty() && watched.stream().allMatch(this::holds);
     }
 
-    /** Returns the services that have subscribers, or that clients have looked up in the last minute. */
+    boolean isOfAnotherSite() {
+        return onChange != null;
+    }
+
+    /** Returns the services that have subscribers or a health watch, or that clients have looked up in the last minute. */
     Stream<String> used() {
         return Stream.concat(topics.names().stream(), uses.since(loop.monotonicMs() - LossTracker.LOOKUP_MEMORY_MS));
     }
@@ -684,7 +611,7 @@ public final class EndpointTable implements Lookup {
         if (!ready.future().succeeded()) {
             return;
         }
-        if (snapshot().holdsAll() && (reset || !services.isEmpty())) {
+        if ((snapshot().holdsAll() || isUnconfirmed()) && (reset || !services.isEmpty())) {
             topics.changedAny();
         }
         sites.loadCopies(services);
@@ -696,7 +623,7 @@ public final class EndpointTable implements Lookup {
         public void changed(Set<String> services, boolean reset) {
             sites.review();
             publish(services, reset);
-            followLosses();
+            suspects.follow();
             omissions.changed();
             waiters.removeIf(waiter ->
                     waiter.condition().getAsBoolean() && waiter.reached().tryComplete());

@@ -229,7 +229,8 @@ public final class Sites {
             Predicate<String> mayFailOver =
                     name -> ruleOf(model.snapshot().view(name)).to().contains(site);
             Doubt.Reason reason = isLost(site) ? Doubt.Reason.LINK_LOST : ofLocal;
-            sources.add(table.source(site, reason, () -> local.used().filter(mayFailOver)));
+            sources.add(DoubtReview.Source.of(
+                    site, table, reason, () -> local.used().filter(mayFailOver)));
         });
         return sources;
     }
@@ -364,6 +365,9 @@ public final class Sites {
             warnIfDenied();
             refresh(failovers.due(model.snapshot()::holds, loop.monotonicMs()));
             loadCopies(topics.names());
+            local.uses()
+                    .watched()
+                    .forEach(service -> withCopies(model.snapshot().find(service)));
         }
     }
 

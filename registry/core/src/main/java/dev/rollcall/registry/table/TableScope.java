@@ -48,6 +48,7 @@ final class TableScope {
     private final EventLoopExecutor loop;
     private final TableModel model;
     private final UpdateNotifier topics;
+    private final ClientUses ofClients;
     private final @Nullable OnDemand options;
     private final ServiceUses uses = new ServiceUses(MAX_USED_SERVICES);
     private final SavedNames saved;
@@ -86,11 +87,12 @@ final class TableScope {
      *
      * @param options null for a table that always follows all services
      */
-    TableScope(HeldServices.Table table, UpdateNotifier topics, @Nullable OnDemand options) {
+    TableScope(HeldServices.Table table, UpdateNotifier topics, ClientUses ofClients, @Nullable OnDemand options) {
         this.table = table;
         this.loop = table.loop();
         this.model = table.model();
         this.topics = topics;
+        this.ofClients = ofClients;
         this.options = options;
         this.saved = new SavedNames(loop, options == null ? null : options.savedNames());
         this.countRetries = new Backoff(50, 3_000, loop.random());
@@ -225,6 +227,7 @@ final class TableScope {
             return;
         }
         loop.after(REVIEW_MS, this::review);
+        ofClients.watched().forEach(uses::touch);
         Part current = part;
         if (current == null) {
             uses.advance(loop.monotonicMs());

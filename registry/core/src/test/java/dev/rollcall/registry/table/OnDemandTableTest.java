@@ -174,6 +174,22 @@ class OnDemandTableTest {
     }
 
     @Test
+    void keepsTheServicesOfAHealthWatchAndKnowsWhenOneIsMissing() {
+        fill(0, MANY);
+        start();
+        ids("s1");
+        assertFalse(table.holdsWatched());
+        table.uses().noteHealthWatch();
+        clock.advance(ofMinutes(10));
+        assertEquals(List.of("s1"), held());
+        assertTrue(table.holdsWatched());
+
+        table.uses().noteHealthWatch();
+        IntStream.range(2, MANY).forEach(i -> ids("s" + i));
+        assertFalse(table.holdsWatched());
+    }
+
+    @Test
     void leastRecentlyUsedServicesMakeRoom() {
         fill(0, MANY);
         start();

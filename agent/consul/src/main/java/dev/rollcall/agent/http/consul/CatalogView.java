@@ -5,6 +5,8 @@ import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.agents.Nodes.Agent;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Rank;
+import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.ext.web.RoutingContext;
@@ -66,6 +68,19 @@ record CatalogView(
     Stream<ServiceEntry> entries(RoutingContext context) {
         boolean failsOver = CommonParameters.site(context).isEmpty();
         return entries(failsOver ? ServiceView::routed : UnaryOperator.identity(), instance -> true);
+    }
+
+    /** Returns those of {@link #entries(RoutingContext)} that this agent's probes have taken out. */
+    Stream<ServiceEntry> unreachable(RoutingContext context) {
+        boolean failsOver = CommonParameters.site(context).isEmpty();
+        Predicate<Instance> failed = one -> one.isEndpoint() && Rank.of(one, Split.NONE) != Rank.USABLE;
+        return services.services().stream()
+                .map(view -> failsOver ? view.routed() : view)
+                .filter(view -> view.instances().stream().anyMatch(failed))
+                .flatMap(view -> SplitEntries.of(
+                        view,
+                        () -> view.instances().stream().map(one -> ServiceEntry.of(one, datacenter, view.index()))))
+                .filter(entry -> entry.withheld() && failed.test(entry.instance()));
     }
 
     /** Selects among the instances of this site, because a node of another one can have the same name. */

@@ -81,7 +81,7 @@ public final class ConsulRoutes {
         TableQueries queries = new TableQueries(registry.table(), catalog, lists, blockingQueries);
         CheckDefinitions definitions = new CheckDefinitions(external.services(), registry.table(), gate);
         this.catalog = CatalogRoutes.of(queries, nodeList, agent, definitions);
-        this.sites = new Datacenters(this.catalog, registry.table().sites());
+        this.sites = new Datacenters(this.catalog, registry.table());
         this.cluster = new ClusterRoutes(agent, this.catalog.byNode());
         this.services = new ServiceRoutes(registry.services(), queries, agent, gate);
         this.registration = new RegistrationRoutes(registrar, registry.services(), agent.name());
@@ -111,14 +111,17 @@ public final class ConsulRoutes {
         get(router, "/v1/agent/host", context -> ProcessRoutes.host(context, hostName));
         get(router, "/v1/agent/members", sites.ofAgents(cluster::members));
         open(router, "/v1/catalog/datacenters", catalog::datacenters);
-        get(router, "/v1/catalog/services", sites.ofAll(CatalogRoutes::services));
+        get(router, "/v1/catalog/services", sites.ofWatched(CatalogRoutes::services));
         get(router, "/v1/catalog/service/:name", sites.ofOne(CatalogRoutes::service));
         get(router, "/v1/catalog/nodes", sites.ofNodes(NodeRoutes::nodes));
         get(router, "/v1/catalog/node/:name", sites.ofNodes(NodeRoutes::node));
         get(router, "/v1/catalog/node-services/:name", sites.ofNodes(NodeRoutes::nodeServices));
         get(router, "/v1/health/checks/:name", sites.ofOne(CatalogRoutes::checksOfService));
         get(router, "/v1/health/node/:name", sites.ofNodes(NodeRoutes::checksOfNode));
-        get(router, "/v1/health/state/:state", sites.ofNodes(NodeRoutes::checksInState));
+        get(
+                router,
+                "/v1/health/state/:state",
+                sites.ofWatched((site, context) -> site.byNode().checksInState(context)));
         get(router, "/v1/agent/services", services::services);
         get(router, "/v1/agent/checks", services::checks);
         get(router, "/v1/agent/health/service/name/:name", services::healthByName);

@@ -2,12 +2,13 @@ package dev.rollcall.agent.http.consul;
 
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.http.consul.common.CommonParameters;
+import dev.rollcall.agent.http.consul.query.HealthWatches;
 import dev.rollcall.agent.http.consul.query.TableQueries;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.http.request.Forwarding;
 import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.Sites;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.ext.web.RoutingContext;
@@ -20,12 +21,18 @@ import java.util.function.Consumer;
 final class Datacenters {
     private final CatalogRoutes local;
     private final Lookup table;
+    private final HealthWatches watches;
+    private final CatalogRoutes held;
     private final Map<String, CatalogRoutes> others = new ConcurrentHashMap<>();
 
-    Datacenters(CatalogRoutes local, Sites sites) {
+    Datacenters(CatalogRoutes local, EndpointTable table) {
         this.local = local;
-        this.table = local.queries().lookup();
-        sites.onChange(() -> others.keySet().removeIf(site -> !table.directory().knows(site)));
+        this.table = table;
+        this.watches = new HealthWatches(table, local.queries().catalog());
+        this.held = local.over(watches::held);
+        table.sites()
+                .onChange(() ->
+                        others.keySet().removeIf(site -> !table.directory().knows(site)));
     }
 
     /** Returns the handler of a query over all services; see {@link Catalog#orVoter}. */
@@ -33,6 +40,18 @@ final class Datacenters {
         return context -> route(context, true, routes -> {
             Catalog catalog = routes.queries().catalog();
             catalog.orVoter(ApiRequest.of(context), () -> handler.accept(routes, context));
+        });
+    }
+
+    /** Like {@link #ofAll}, for the routes that {@link HealthWatches} need. */
+    Handler<RoutingContext> ofWatched(BiConsumer<CatalogRoutes, RoutingContext> handler) {
+        return context -> route(context, true, routes -> {
+            Runnable query = () -> handler.accept(routes, context);
+            if (routes.equals(local)) {
+                watches.route(context, query, () -> handler.accept(held, context));
+            } else {
+                query.run();
+            }
         });
     }
 

@@ -204,8 +204,11 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
         Predicate<Node> selected = Node.withMeta(context);
         listAll(context, CHECKS, (view, read) -> {
             Stream<Check> ofNodes = view.newNodes().filter(selected).flatMap(node -> node.checks().stream());
-            return Stream.concat(
-                            ofNodes, checks(view.entries(context).filter(entry -> selected.test(entry.node())), read))
+            Predicate<ServiceEntry> onSelected = entry -> selected.test(entry.node());
+            Stream<Check> ofProbes =
+                    view.unreachable(context).filter(onSelected).map(Check::ofWithheld);
+            Stream<Check> ofServices = checks(view.entries(context).filter(onSelected), read);
+            return Stream.concat(ofNodes, Stream.concat(ofServices, ofProbes))
                     .filter(check -> state.equals("any") || check.status().equals(state));
         });
     }

@@ -1,19 +1,24 @@
 package dev.rollcall.agent.process.consul;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.agent.process.TestCommands;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.FreePorts;
 import dev.rollcall.registry.resolver.RegistrationOptions;
 import dev.rollcall.registry.resolver.RollcallClient;
 import dev.rollcall.registry.resolver.RollcallOptions;
 import dev.rollcall.registry.resolver.ServiceRegistration;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -32,8 +37,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs Traefik with the configuration of the example, which has no retries. Only ports are replaced. */
+/** Runs Traefik with the configuration of the example. Only ports are replaced. */
 @LongTest
 class TraefikIT {
     private static final String TAG = "traefik.enable=true";
@@ -63,11 +70,7 @@ class TraefikIT {
                     .start();
             new AgentMonitor(agent.clientPort()).awaitReady();
             String address = "127.0.0.1:" + agent.clientPort();
-            String config = Files.readString(Path.of("../../sidecar-examples/traefik/traefik.yml"))
-                    .replace("127.0.0.1:8000", "127.0.0.1:" + gateway.port())
-                    .replace("127.0.0.1:2379", address);
-            Path file = Files.writeString(directory.resolve("traefik.yml"), config);
-            try (Program traefik = Program.start(List.of("traefik", "--configFile=" + file));
+            try (Program traefik = traefik(directory, address);
                     RollcallClient client = RollcallClient.create(RollcallOptions.of(address))) {
                 ServiceRegistration second = client.register(instance(two));
                 awaitResponses("one", "two");
@@ -90,6 +93,77 @@ class TraefikIT {
                 traefik.signal("TERM");
             }
         }
+    }
+
+    /** Traefik is the only client of its agent. It learns of the withdrawn canary only from a new list, so no retry hides a wrong one. */
+    @ParameterizedTest
+    @ValueSource(strings = {"--hold-used-only=false", "--hold-used-only"})
+    void followsTheProbesOfItsAgentWithoutVoters(String mode, @TempDir Path directory) throws Exception {
+        Program.assume("traefik");
+        HttpServer stable = serve("stable");
+        HttpServer canary = serve("canary");
+        AgentMonitor agent = new AgentMonitor(FreePorts.next());
+        String address = "127.0.0.1:" + agent.port();
+        try (AgentProcess voter = AgentProcess.singleVoter("n1", directory);
+                AgentProcess client = new AgentProcess(
+                        "client",
+                        directory,
+                        List.of(
+                                mode,
+                                "--data-dir=" + directory.resolve("client"),
+                                "--join=127.0.0.1:" + voter.clientPort(),
+                                "--listen-client-urls=http://" + address))) {
+            voter.start();
+            client.start();
+            agent.awaitReady();
+            register(voter, stable, "stable");
+            register(voter, canary, "canary");
+            List<String> split = List.of("split", "web", "canary=0", "--endpoints=127.0.0.1:" + voter.clientPort());
+            assertEquals(0, TestCommands.run(split, Map.of(), System.out, System.err));
+            try (Program traefik = traefik(directory, address)) {
+                awaitResponses("stable");
+                voter.signal("STOP");
+                stable.stop(0);
+                awaitResponses("canary");
+                assertTrue(agent.get("/v1/health/state/critical").body().contains("_service_probe:stable"));
+
+                voter.signal("CONT");
+                register(voter, serve("new"), "new");
+                awaitResponses("new");
+                traefik.signal("TERM");
+            }
+        }
+    }
+
+    private static void register(AgentProcess agent, HttpServer server, String id) throws Exception {
+        JsonObject service = JsonObject.of(
+                "Name",
+                "web",
+                "ID",
+                id,
+                "Address",
+                "127.0.0.1",
+                "Port",
+                server.getAddress().getPort(),
+                "Tags",
+                JsonArray.of(TAG, id));
+        Await.until(
+                id + " is registered",
+                () -> new Callers(null)
+                                .send(
+                                        Callers.Who.LOCAL,
+                                        agent.clientPort(),
+                                        "PUT /v1/agent/service/register " + service)
+                                .statusCode()
+                        == 200);
+    }
+
+    private Program traefik(Path directory, String agent) throws IOException {
+        String config = Files.readString(Path.of("../../sidecar-examples/traefik/traefik.yml"))
+                .replace("127.0.0.1:8000", "127.0.0.1:" + gateway.port())
+                .replace("127.0.0.1:2379", agent);
+        return Program.start(
+                List.of("traefik", "--configFile=" + Files.writeString(directory.resolve("traefik.yml"), config)));
     }
 
     private static RegistrationOptions instance(HttpServer server) {

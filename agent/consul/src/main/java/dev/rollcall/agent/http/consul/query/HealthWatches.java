@@ -1,0 +1,81 @@
+package dev.rollcall.agent.http.consul.query;
+
+import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.catalog.Selection;
+import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.agent.http.consul.common.BlockingParameters;
+import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.TableSnapshot;
+import io.vertx.core.Future;
+import io.vertx.ext.web.RoutingContext;
+
+/**
+ * Keeps clients informed that watch {@code /v1/health/state/any}, and read the catalog and their services only when that changes.
+ * Traefik does so. Thread-safe.
+ *
+ * <p>An agent that holds single services forwards the watch to a voter. In an outage, the lists change by the probes of this agent,
+ * which no voter knows. The agent then answers from the services that it holds, provided that none of those in use is missing.
+ */
+public record HealthWatches(EndpointTable table, Catalog catalog) {
+    /** A client ignores a response with the index of the previous one, which may have come from a voter. */
+    private static final long INDEX_OFFSET = 1L << 32;
+
+    /** After this time, a watch returns to a voter if the outage is over. */
+    private static final long MAX_WAIT_MS = 5_000;
+
+    private static final long CHECK_MS = 500;
+
+    /** Returns the held services that a request may read, as an incomplete list. */
+    public Future<Selection> held(ApiRequest request) {
+        TableSnapshot snapshot = table.snapshot();
+        Lookup.Version stored = snapshot.version();
+        var version = new Lookup.Version(stored.generation(), stored.revision(), stored.index() + INDEX_OFFSET);
+        return new Selection(snapshot.services(), version, true, false).readable(request);
+    }
+
+    /** Lets a voter answer a query for the services or the checks of this site, or runs it over all services or the {@link #held} ones. */
+    public void route(RoutingContext context, Runnable ofAll, Runnable ofHeld) {
+        Runnable withoutVoter = () -> {
+            if (table.isOutdated() && mayAnswer()) {
+                long waitMs = Math.min(BlockingParameters.parse(context).waitMs(), MAX_WAIT_MS);
+                context.request().params().set("wait", waitMs + "ms");
+                ofHeld.run();
+            } else {
+                ofAll.run();
+            }
+        };
+        if (!"any".equals(context.pathParam("state"))
+                || !BlockingParameters.parse(context).isBlocking()) {
+            catalog.orVoter(ApiRequest.of(context), withoutVoter);
+            return;
+        }
+        table.uses().noteHealthWatch();
+        if (knowsMoreThanVoters()) {
+            withoutVoter.run();
+        } else {
+            catalog.orVoter(ApiRequest.of(context), withdraw -> awaitOutage(context, withdraw), withoutVoter);
+        }
+    }
+
+    private void awaitOutage(RoutingContext context, Runnable withdraw) {
+        if (context.response().headWritten() || context.response().closed()) {
+            return;
+        }
+        if (knowsMoreThanVoters()) {
+            withdraw.run();
+        } else {
+            context.vertx().setTimer(CHECK_MS, timer -> awaitOutage(context, withdraw));
+        }
+    }
+
+    private boolean knowsMoreThanVoters() {
+        return table.isUnconfirmed() && mayAnswer();
+    }
+
+    private boolean mayAnswer() {
+        Throwable error = table.storeError();
+        return !catalog.isLocal() && table.holdsWatched() && (error == null || !StoreErrors.isDenied(error));
+    }
+}
