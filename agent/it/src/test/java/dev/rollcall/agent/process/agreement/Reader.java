@@ -190,8 +190,11 @@ enum Reader {
                 ${i.name} ${i.registeredId} ${i.hostport} ${i.weight}
                 </#list>
                 """.formatted(name));
-        return host.command("template", file.toString(), "--once")
-                .lines()
+        Path rendered = host.directory.resolve("list.txt");
+        // Without a quorum, --once replaces no file.
+        Files.deleteIfExists(rendered);
+        host.command("template", file.toString(), "--once", "--to=" + rendered);
+        return Files.readAllLines(rendered).stream()
                 .map(line -> line.split(" ", -1))
                 .map(words -> Seen.at(words[0], words[1], words[2], Integer.parseInt(words[3])))
                 .toList();
