@@ -18,6 +18,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -99,6 +100,31 @@ class ForceNewClusterIT {
             cluster.awaitServing(n1);
             put(cluster, n1, "normal");
             assertEquals(KEYS + 3, count(cluster, n2));
+        }
+    }
+
+    @Test
+    void recoversWithAMemberThatWasAddedAfterAnotherChange() throws IOException {
+        try (LiveCluster cluster = new LiveCluster(directory).start()) {
+            Node n1 = cluster.node("n1");
+            Node late = cluster.node("late");
+            Stream.of("n1", "n2", "n3")
+                    .forEach(name -> cluster.node(name).process.kill());
+            n1.flags = List.of("--force-new-cluster");
+            n1.start("new", List.of(n1));
+            cluster.awaitServing(n1);
+            long added = cluster.add(late, false, n1).getMember().getID();
+            late.start("existing", List.of(n1, late));
+            cluster.awaitServing(late);
+            put(cluster, late, "kept");
+
+            n1.process.kill();
+            late.process.kill();
+            late.flags = List.of("--force-new-cluster");
+            late.start("existing", List.of(n1, late));
+            cluster.awaitServing(late);
+            assertEquals(List.of(added), ids(cluster, late));
+            assertEquals(1, count(cluster, late));
         }
     }
 

@@ -105,11 +105,14 @@ final class ForceNewCluster {
         }
     }
 
+    /** Only the last membership counts, because the log also has those from before this member was added. */
     private static void requireMember(MemberTable members, RecoveredLog recovered, long self) {
         boolean removed = members.wasRemoved(self)
                 || recovered.tail().stream()
                         .filter(entry -> entry.kind() == EntryKind.CONFIG)
+                        .reduce((earlier, later) -> later)
                         .map(entry -> ConfigEntry.decode(entry.data()).membership())
+                        .stream()
                         .anyMatch(next -> !next.voters().contains(self)
                                 && !next.outgoing().contains(self)
                                 && !next.learners().contains(self));

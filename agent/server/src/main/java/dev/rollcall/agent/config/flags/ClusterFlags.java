@@ -35,11 +35,7 @@ record ClusterFlags(Settings settings, String name, List<String> join) {
             Flag.DISCOVERY_ENDPOINTS);
 
     private static final List<Flag> CREATING = List.of(
-            Flag.INITIAL_CLUSTER,
-            Flag.INITIAL_CLUSTER_STATE,
-            Flag.INITIAL_CLUSTER_TOKEN,
-            Flag.DISCOVERY_ENDPOINTS,
-            Flag.FORCE_NEW_CLUSTER);
+            Flag.INITIAL_CLUSTER, Flag.INITIAL_CLUSTER_STATE, Flag.INITIAL_CLUSTER_TOKEN, Flag.DISCOVERY_ENDPOINTS);
 
     private static final int MAX_VOTERS = 9;
     private static final Duration MIN_REPLACE_DEAD_AFTER = Duration.ofSeconds(3);
@@ -79,6 +75,7 @@ record ClusterFlags(Settings settings, String name, List<String> join) {
 
     /** Settings of an agent that only ever joins a running cluster, and never creates one. */
     private AgentConfig.Cluster joining() throws ConfigException {
+        settings.refuse(Flag.FORCE_NEW_CLUSTER, "contradicts --role auto: for this one start, drop --role and --join");
         for (Flag flag : CREATING) {
             settings.refuse(flag, "contradicts --role auto, which only joins a running cluster: drop one of the two");
         }

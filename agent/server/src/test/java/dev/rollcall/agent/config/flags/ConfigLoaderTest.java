@@ -316,6 +316,7 @@ class ConfigLoaderTest {
         assertTrue(config.cluster().bootstrap().existing());
         assertEquals(List.of(), config.cluster().bootstrap().initialAdvertisePeerUrls());
         assertTrue(refused(auto + " --initial-cluster n1=http://a:1", HOST).contains("contradicts --role auto"));
+        assertTrue(refused(auto + " --force-new-cluster", HOST).contains("drop --role and --join"));
         assertTrue(refused("--role auto --join n1:2379", HOST).contains("add --data-dir"));
         assertTrue(refused("--role auto --data-dir d", HOST).contains("add --join"));
     }
