@@ -203,10 +203,12 @@ public final class SavedLists {
                 restored.add(0, ofSite);
             }
         });
+        // Their clients have used them in the last run, and should not get a dead endpoint with their first lookup.
+        table.snapshot().views().forEach(table::noteUse);
         // This site comes last, so that no reader gets a list without its failover.
         restored.forEach(ofSite -> ofSite.parts.events().loaded());
         LOG.warn(
-                "serving the saved lists of {} services, which are {} s old, until the store is available: {}",
+                "serving the saved lists of {} service(s), which are {} s old, until the store is available: {}",
                 table.heldServices(),
                 table.ageMs() / 1_000,
                 cause.getMessage());

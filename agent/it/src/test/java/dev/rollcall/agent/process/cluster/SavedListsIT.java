@@ -7,6 +7,7 @@ import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
@@ -62,8 +63,10 @@ class SavedListsIT {
             Await.until("the outage is noticed", () -> client.log().contains("no endpoint available"));
             assertTrue(clusters().contains("orders"));
             restart(client);
+            Await.until(
+                    "it is probed before any lookup",
+                    () -> new AgentMonitor(port).metric("rollcall_unreachable_instances") == 1);
             assertSavedOrders();
-
             Files.writeString(directory.resolve("t.ftl"), "${service('orders')[0].address}");
             String endpoints = "--endpoints=127.0.0.1:" + port;
             try (RunningCommand template =
