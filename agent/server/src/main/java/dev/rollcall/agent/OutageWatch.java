@@ -45,6 +45,8 @@ record OutageWatch(AgentRole role, EndpointTable table, OutageLog outages) {
         Throwable failure = table.storeError();
         if (failure != null) {
             unavailable.put("store", failure.getMessage() + " (" + advice(failure) + ")");
+        } else if (table.ready().succeeded() && table.isStale()) {
+            unavailable.put("store", "no quorum has confirmed the lists (" + role.storeAdvice() + ")");
         }
         for (OutageLog.Line line : outages.update(System.nanoTime(), unavailable)) {
             if (line.over()) {

@@ -76,7 +76,7 @@ final class DoctorCommand extends RemoteCommand implements Callable<Integer> {
             names = "--voter-zone",
             paramLabel = "NAME=ZONE",
             split = ",",
-            description = "with --if-lost: the zone of a voter without --zone, or of a member of etcd")
+            description = "with --if-lost: assumes this zone for a voter or a member of etcd, whatever its --zone is")
     private Map<String, String> voterZones = new LinkedHashMap<>();
 
     @Override

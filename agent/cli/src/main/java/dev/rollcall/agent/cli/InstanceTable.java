@@ -69,6 +69,8 @@ final class InstanceTable {
         List<String> notes = new ArrayList<>(describe(instance.child("override")));
         if (instance.has("noTraffic")) {
             notes.add(0, "no traffic: " + instance.text("noTraffic"));
+        } else if (instance.has("share") && instance.has("reachable") && !instance.flag("reachable")) {
+            notes.add(0, "unreachable, and listed as the last resort because there is no better endpoint");
         }
         List<JsonReader> checks = instance.children("checks");
         if (checks.stream().anyMatch(check -> check.has("target"))) {

@@ -59,7 +59,7 @@ record Check(
         if (Rank.of(entry.instance(), Split.NONE) != Rank.USABLE) {
             String why =
                     "This agent gives the instance no traffic: " + Rank.explain(entry.instance(), Split.NONE) + ".";
-            return new Check(entry, "_service_probe:" + entry.id(), "Reachability", CRITICAL, why, "", "");
+            return new Check(entry, "_service_probe:" + entry.id(), "Reachability", CRITICAL, why, why, "");
         }
         String notes = "The split of the service gives this instance no traffic.";
         return new Check(entry, "_service_split:" + entry.id(), "Traffic Split", CRITICAL, notes, "", "");
