@@ -202,14 +202,15 @@ enum Reader {
 
     /** Reads the table by the positions of its headings. */
     private static List<Seen> command(Host host, Asked asked) {
-        // A filter finds no copies in the local list of services.
-
-        String shown = host.command(
-                        "services", "--site=" + host.linkedSite, "--filter=service == \"" + asked.name() + "\"")
-                .lines()
-                .toList()
-                .get(1)
-                .split(" ", -1)[0];
+        // A filter finds no copies in the local list of services. Shares need no name, and are also read without a
+        // store.
+        String shown = asked.shares()
+                ? asked.name()
+                : host.command("services", "--site=" + host.linkedSite, "--filter=service == \"" + asked.name() + "\"")
+                        .lines()
+                        .toList()
+                        .get(1)
+                        .split(" ", -1)[0];
         List<String> lines = host.command("instances", asked.target()).lines().toList();
         List<Seen> found = new ArrayList<>();
         for (String line : lines) {
