@@ -22,7 +22,7 @@ class DiscoverySimulatorTest {
 
     /** A seed that has failed is added here. */
     @ParameterizedTest
-    @ValueSource(longs = {1, 2})
+    @ValueSource(longs = {1, 2, 17012601126327L})
     void pinnedSeeds(long seed) {
         assertEquals(SeedRun.run(seed).trace(), SeedRun.run(seed).trace(), "two runs of seed " + seed + " differ");
     }

@@ -109,9 +109,11 @@ final class Doubts {
         } else {
             withSuspects.remove(service);
         }
-        boolean doubted =
-                withSuspects.contains(service) || reaches.byService().containsKey(service) || own.containsKey(service);
-        return doubted ? instances.stream().map(one -> mark(one, reason)).toList() : instances;
+        boolean probed = reaches.byService().containsKey(service);
+        // Only the lists that are probed are marked again when the reason of the table ends.
+        Doubt.Reason ofTable = probed ? reason : Doubt.Reason.NONE;
+        boolean doubted = probed || withSuspects.contains(service) || own.containsKey(service);
+        return doubted ? instances.stream().map(one -> mark(one, ofTable)).toList() : instances;
     }
 
     /** Returns a view of a site whose link is lost. {@link Ranks} has to know of that also before a client uses the service. */
