@@ -92,7 +92,7 @@ class SavedListsTest {
         List<ServiceView> orders = subscribe("orders");
         List<ServiceView> unused = subscribe("unused");
         assertEquals(List.of(), unused);
-        assertEquals(Doubt.Reason.SAVED, table.source().reason());
+        assertEquals(Doubt.Reason.SAVED, DoubtReview.Source.local(table).reason());
 
         store.delete(Records.key("orders", "o1"));
         store.down(false);
