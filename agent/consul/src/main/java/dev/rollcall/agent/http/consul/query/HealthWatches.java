@@ -37,25 +37,31 @@ public record HealthWatches(EndpointTable table, Catalog catalog) {
 
     /** Lets a voter answer a query for the services or the checks of this site, or runs it over all services or the {@link #held} ones. */
     public void route(RoutingContext context, Runnable ofAll, Runnable ofHeld) {
+        BlockingParameters blocking = BlockingParameters.parse(context);
+        boolean isWatch = blocking.isBlocking() && "any".equals(context.pathParam("state"));
+        if (isWatch) {
+            table.uses().noteHealthWatch();
+        }
+        Runnable fromHeld = () -> {
+            context.request().params().set("wait", Math.min(blocking.waitMs(), MAX_WAIT_MS) + "ms");
+            ofHeld.run();
+        };
+        // After an error, Consul's watches pause for 5 s or more.
         Runnable withoutVoter = () -> {
-            if (table.isOutdated() && mayAnswer()) {
-                long waitMs = Math.min(BlockingParameters.parse(context).waitMs(), MAX_WAIT_MS);
-                context.request().params().set("wait", waitMs + "ms");
-                ofHeld.run();
-            } else {
+            if (!mayAnswer()) {
                 ofAll.run();
+            } else if (table.isOutdated()) {
+                fromHeld.run();
+            } else {
+                TableQueries.read(context, catalog.all().map(ofAll).otherwise(fromHeld), Runnable::run);
             }
         };
-        if (!"any".equals(context.pathParam("state"))
-                || !BlockingParameters.parse(context).isBlocking()) {
-            catalog.orVoter(ApiRequest.of(context), withoutVoter);
-            return;
-        }
-        table.uses().noteHealthWatch();
         if (knowsMoreThanVoters()) {
-            withoutVoter.run();
-        } else {
+            fromHeld.run();
+        } else if (isWatch || mayAnswer()) {
             catalog.orVoter(ApiRequest.of(context), withdraw -> awaitOutage(context, withdraw), withoutVoter);
+        } else {
+            catalog.orVoter(ApiRequest.of(context), withoutVoter);
         }
     }
 
