@@ -169,6 +169,11 @@ public final class Catalog {
                 : table.versionOfAll().map(version -> new Selection(List.of(), version, false, true));
     }
 
+    /** Returns the services that the table has in memory, which need not be all. */
+    public Selection held() {
+        return selections.of(table.snapshot());
+    }
+
     /** Returns the catalog of a linked site, which has no index and asks no voter; this one for any other name. */
     public Future<Catalog> site(String name) {
         if (name.equals(SiteDirectory.ALL) && !table.directory().links().isEmpty()) {
@@ -235,7 +240,7 @@ public final class Catalog {
      */
     public Future<Void> forEach(Consumer<List<ServiceView>> receiver) {
         boolean onlyHeld = parent == null && !isLocal() && table.isOutdated() && table.heldServices() > 0;
-        Future<Selection> known = onlyHeld ? Future.succeededFuture(selections.of(table.snapshot())) : all();
+        Future<Selection> known = onlyHeld ? Future.succeededFuture(held()) : all();
         return known.compose(all -> all.paged()
                 ? scanWithFailovers(receiver)
                 : run(deadline -> {

@@ -7,7 +7,6 @@ import dev.rollcall.agent.http.consul.common.BlockingParameters;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
 
@@ -29,10 +28,10 @@ public record HealthWatches(EndpointTable table, Catalog catalog) {
 
     /** Returns the held services that a request may read, as an incomplete list. */
     public Future<Selection> held(ApiRequest request) {
-        TableSnapshot snapshot = table.snapshot();
-        Lookup.Version stored = snapshot.version();
+        Selection held = catalog.held();
+        Lookup.Version stored = held.version();
         var version = new Lookup.Version(stored.generation(), stored.revision(), stored.index() + INDEX_OFFSET);
-        return new Selection(snapshot.services(), version, true, false).readable(request);
+        return new Selection(held.services(), version, true, false).readable(request);
     }
 
     /** Lets a voter answer a query for the services or the checks of this site, or runs it over all services or the {@link #held} ones. */
