@@ -163,6 +163,9 @@ public final class Catalog {
             return Future.succeededFuture(selections.of(snapshot));
         }
         String outage = table.storeFailure();
+        if (outage == null && table.isUnconfirmed()) {
+            outage = "no quorum responds";
+        }
         return outage != null
                 ? Future.failedFuture(new CatalogException("this agent does not hold all services, and cannot read"
                         + " them (" + outage + "): try again, or ask for a service that its clients use"))

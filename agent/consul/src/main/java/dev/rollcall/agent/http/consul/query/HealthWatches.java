@@ -25,6 +25,22 @@ public record HealthWatches(EndpointTable table, Catalog catalog) {
     private static final long MAX_WAIT_MS = 5_000;
 
     private static final long CHECK_MS = 500;
+    private static final String FALLBACK = HealthWatches.class.getName();
+
+    private record Fallback(HealthWatches watches, Runnable fromHeld) {}
+
+    /** Fails a request, unless it has lost the store and the held services will do. After an error, a watch pauses for 5 s or more. */
+    static void failOrFallBack(RoutingContext context, Throwable cause) {
+        Fallback fallback = context.remove(FALLBACK);
+        if (fallback != null
+                && fallback.watches().mayAnswer()
+                && (cause instanceof Lookup.NotLoadedException
+                        || fallback.watches().table.isOutdated())) {
+            fallback.fromHeld().run();
+        } else {
+            context.fail(cause);
+        }
+    }
 
     /** Returns the held services that a request may read, as an incomplete list. */
     public Future<Selection> held(ApiRequest request) {
@@ -45,14 +61,12 @@ public record HealthWatches(EndpointTable table, Catalog catalog) {
             context.request().params().set("wait", Math.min(blocking.waitMs(), MAX_WAIT_MS) + "ms");
             ofHeld.run();
         };
-        // After an error, Consul's watches pause for 5 s or more.
         Runnable withoutVoter = () -> {
-            if (!mayAnswer()) {
-                ofAll.run();
-            } else if (table.isOutdated()) {
+            if (table.isOutdated() && mayAnswer()) {
                 fromHeld.run();
             } else {
-                TableQueries.read(context, catalog.all().map(ofAll).otherwise(fromHeld), Runnable::run);
+                context.put(FALLBACK, new Fallback(this, fromHeld));
+                ofAll.run();
             }
         };
         if (knowsMoreThanVoters()) {

@@ -221,7 +221,7 @@ public record TableQueries(
                     receiver.accept(value);
                     return true;
                 })
-                .onFailure(context::fail);
+                .onFailure(cause -> HealthWatches.failOrFallBack(context, cause));
     }
 
     private void setHeaders(RoutingContext context, long index) {
