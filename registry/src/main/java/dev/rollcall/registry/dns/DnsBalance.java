@@ -3,6 +3,7 @@ package dev.rollcall.registry.dns;
 import dev.rollcall.registry.balance.TrafficShares;
 import dev.rollcall.registry.model.Instance;
 import java.util.Arrays;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import org.apiguardian.api.API;
 
@@ -17,6 +18,23 @@ public record DnsBalance(boolean weighted, String zone) {
     public static final DnsBalance ROUND_ROBIN = new DnsBalance(false, "");
 
     private static final int MAX_SRV_WEIGHT = 65_535;
+
+    /** HAProxy divides the weight of an SRV record by this number, and rounds up. */
+    private static final int COARSE_STEP = 256;
+
+    private static final double MAX_COARSE_ERROR = 0.05;
+
+    /** Scales the weights of a split if {@link #COARSE_STEP} would distort them. The smallest one becomes a multiple of it, if that fits. */
+    static int[] forCoarseClients(int[] weights) {
+        if (Arrays.stream(weights).allMatch(one -> Math.floorMod(-one, COARSE_STEP) <= one * MAX_COARSE_ERROR)) {
+            return weights;
+        }
+        IntSummaryStatistics range = Arrays.stream(weights).summaryStatistics();
+        double largestScale = (double) MAX_SRV_WEIGHT / range.getMax();
+        double steps = Math.floor(range.getMin() * largestScale / COARSE_STEP);
+        double scale = steps == 0 ? largestScale : steps * COARSE_STEP / range.getMin();
+        return Arrays.stream(weights).map(one -> (int) Math.round(one * scale)).toArray();
+    }
 
     /** Returns the share of each endpoint, relative to the others; 0 for those that get no traffic from this zone. */
     long[] shares(List<Instance> endpoints) {

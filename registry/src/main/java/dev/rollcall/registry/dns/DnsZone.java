@@ -5,7 +5,9 @@ import dev.rollcall.registry.model.SiteDirectory;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,10 @@ public final class DnsZone {
     public static final int MAX_DOMAIN_LENGTH = 100;
 
     private static final String SERVICE = "service";
+
+    /** The services of an address whose tags a reverse query reads. Each may have to be loaded. */
+    private static final int MAX_REVERSE_LOOKUPS = 16;
+
     private static final int MAX_ALIASES = 8;
     /** Maximum number of labels in the name of a service. Each can cost a lookup in the store. */
     private static final int MAX_NAME_LABELS = 6;
@@ -131,8 +137,16 @@ public final class DnsZone {
             return null;
         }
         List<Instance> named = question.type().equals(DnsRecordType.PTR) ? instances : List.of();
+        Map<String, @Nullable ServiceNames> known = new HashMap<>();
+        named.stream()
+                .map(Instance::service)
+                .distinct()
+                .limit(MAX_REVERSE_LOOKUPS)
+                .forEach(name -> known.put(name, services.get(question.data(), name)));
         List<DnsRecord> names = EndpointGroup.onDemand(named, instance -> {
-            String target = EndpointGroup.instanceName(instance, serviceSuffix);
+            ServiceNames service = known.get(instance.service());
+            String target =
+                    EndpointGroup.instanceName(instance, serviceSuffix, id -> service != null && service.isTag(id));
             return DnsRecord.name(question.name(), DnsRecordType.PTR, question.ttlSeconds(), target);
         });
         return existing(question, question.name(), new RecordSet(names));

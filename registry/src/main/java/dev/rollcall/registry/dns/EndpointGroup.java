@@ -2,6 +2,7 @@ package dev.rollcall.registry.dns;
 
 import dev.rollcall.registry.balance.TrafficShares;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Split;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.util.AbstractList;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +35,7 @@ final class EndpointGroup {
     private static final int SHARE_BYTES = 80;
 
     private final List<Instance> endpoints;
+    private final Service service;
     private final DnsBalance balance;
     private final LongConsumer onCached;
     private final String serviceSuffix;
@@ -40,16 +43,27 @@ final class EndpointGroup {
 
     private record Prepared(int ttlSeconds, RecordSet aliases, Map<DnsRecordType, RecordSet> records) {}
 
+    /** What SRV records depend on besides their endpoints. */
+    record Service(Split split, Predicate<String> isTag) {
+        static final Service PLAIN = new Service(Split.NONE, name -> false);
+    }
+
     /** Creates a group for one query. */
     EndpointGroup(List<Instance> endpoints, String serviceSuffix) {
-        this(endpoints, serviceSuffix, DnsBalance.ROUND_ROBIN, bytes -> {});
+        this(endpoints, Service.PLAIN, serviceSuffix, DnsBalance.ROUND_ROBIN, bytes -> {});
     }
 
     /**
      * @param serviceSuffix suffix of service names, for example {@code service.rollcall.}
      * @param onCached receives the memory of the records that the group keeps
      */
-    EndpointGroup(List<Instance> endpoints, String serviceSuffix, DnsBalance balance, LongConsumer onCached) {
+    EndpointGroup(
+            List<Instance> endpoints,
+            Service service,
+            String serviceSuffix,
+            DnsBalance balance,
+            LongConsumer onCached) {
+        this.service = service;
         this.balance = balance;
         this.onCached = onCached;
         this.endpoints = endpoints;
@@ -123,11 +137,14 @@ final class EndpointGroup {
 
     /** Clients of SRV records select by the weights in them, so these have to express the spill-over. */
     private ToIntFunction<Instance> srvWeights() {
-        if (balance.zone().isEmpty()) {
+        if (balance.zone().isEmpty() && service.split().isEmpty()) {
             return Instance::effectiveWeight;
         }
         List<Instance> listed = having(instance -> service(instance, 0, 0));
         int[] weights = DnsBalance.srvWeights(listed, balance.shares(listed));
+        if (listed.stream().map(service.split()::partOf).distinct().count() > 1) {
+            weights = DnsBalance.forCoarseClients(weights);
+        }
         Map<String, Integer> byId = new HashMap<>();
         for (int i = 0; i < weights.length; i++) {
             byId.put(listed.get(i).id(), weights[i]);
@@ -216,7 +233,7 @@ final class EndpointGroup {
     }
 
     private @Nullable DnsRecord service(Instance instance, int weight, int ttlSeconds) {
-        String name = instanceName(instance, serviceSuffix);
+        String name = instanceName(instance, serviceSuffix, service.isTag());
         DnsRecord address = DnsRecord.address(name, ttlSeconds, instance.address());
         if (address == null && !DnsRecord.isDomainName(instance.address())) {
             return null;
@@ -226,7 +243,12 @@ final class EndpointGroup {
                 .withAddress(address);
     }
 
-    static String instanceName(Instance instance, String serviceSuffix) {
+    /** Returns a name that leads to the instance: that of its address, if its id is also a tag. */
+    static String instanceName(Instance instance, String serviceSuffix, Predicate<String> isTag) {
+        byte[] ip = isTag.test(instance.id()) ? DnsRecord.addressBytes(instance.address()) : null;
+        if (ip != null) {
+            return NodeNames.ofAddress(ip) + serviceSuffix.substring(serviceSuffix.indexOf('.'));
+        }
         String suffix = instance.site().isEmpty()
                 ? serviceSuffix
                 : serviceSuffix.replaceFirst("\\.", "." + instance.site() + ".");

@@ -14,6 +14,11 @@ final class NodeNames {
 
     private NodeNames() {}
 
+    /** Returns the name of an IP address, without the domain. */
+    static String ofAddress(byte[] address) {
+        return HexFormat.of().formatHex(address) + "." + ADDRESS;
+    }
+
     /** Returns the index of the label {@code node} or {@code addr}; -1 if these labels are of another kind. */
     static int kindAt(List<String> labels) {
         int last = labels.size() - 1;

@@ -11,9 +11,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +40,7 @@ final class ServiceNames {
     private final EndpointGroup all;
     private final Map<Target, ServiceNames> subsets = new ConcurrentHashMap<>();
     private volatile @Nullable Parts parts;
+    private volatile @Nullable Set<String> tagNames;
     private volatile @Nullable Endings endings;
 
     private record Parts(
@@ -54,7 +57,27 @@ final class ServiceNames {
         this.whole = whole;
         this.target = target;
         this.view = whole.select(target);
-        this.all = cache.newGroup(view.endpoints());
+        this.all = newGroup(view.endpoints());
+    }
+
+    private EndpointGroup newGroup(List<Instance> endpoints) {
+        return cache.newGroup(endpoints, new EndpointGroup.Service(view.rules().split(), this::isTag));
+    }
+
+    /** Whether an instance has this tag, or a check for it. The name of a tag never leads to an instance with that id. */
+    boolean isTag(String name) {
+        Set<String> known = tagNames;
+        if (known == null) {
+            known = Stream.concat(Stream.of(whole), whole.reserve().sites().stream())
+                    .flatMap(site -> site.instances().stream())
+                    .flatMap(one -> Stream.concat(one.tags().stream(), one.details().attributes().checkTags().stream()))
+                    .filter(DnsRecord::isDomainName)
+                    .map(DnsQuery::normalizedName)
+                    .collect(Collectors.toSet());
+            cache.built(2L * INDEX_BYTES * known.size());
+            tagNames = known;
+        }
+        return known.contains(name);
     }
 
     /** Whether this index was built from the current state of the service. */
@@ -124,19 +147,16 @@ final class ServiceNames {
         if (zone != null) {
             return zone;
         }
-        // An IP address within an instance id may be written with dots.
-        String id = String.join("-", labels);
-        EndpointGroup instance = instance(id);
-        if (instance != null) {
-            return instance;
-        }
         String name = String.join(".", labels);
-        EndpointGroup named = tag(name) != null ? tag(name) : instance(Labels.of(DnsQuery.unescaped(name)));
-        if (named == null
-                && labels.size() <= Target.MAX_LEADING_TAGS
-                && parts().tags().keySet().containsAll(labels)) {
+        if (isTag(name) || tag(name) != null) {
+            return Objects.requireNonNullElseGet(tag(name), () -> new EndpointGroup(List.of(), cache.serviceSuffix));
+        }
+        if (labels.size() <= Target.MAX_LEADING_TAGS && labels.stream().allMatch(this::isTag)) {
             return subset(labels.stream().map(DnsQuery::unescaped).toList(), "").all;
         }
+        // An IP address within an instance id may be written with dots.
+        String id = String.join("-", labels);
+        EndpointGroup named = instance(parts().instances().containsKey(id) ? id : Labels.of(DnsQuery.unescaped(name)));
         return named == null && hasNamesBelow(id, name) ? new EndpointGroup(List.of(), cache.serviceSuffix) : named;
     }
 
@@ -218,7 +238,7 @@ final class ServiceNames {
         for (String tag : failsOver ? whole.failover().keySet() : Set.<String>of()) {
             ServiceView tagged = whole.select(narrowed(List.of(tag), ""));
             if (tagged.exists() && DnsRecord.isDomainName(tag)) {
-                byTag.put(DnsQuery.normalizedName(tag), cache.newGroup(tagged.endpoints()));
+                byTag.put(DnsQuery.normalizedName(tag), newGroup(tagged.endpoints()));
             }
         }
         return new Parts(instances, byTag, groups(zones), ports);
@@ -232,7 +252,7 @@ final class ServiceNames {
         Map<String, EndpointGroup> groups = new HashMap<>();
         lists.forEach((name, list) -> {
             cache.built(view.rules().split().isEmpty() ? 0 : (long) COPY_BYTES * list.size());
-            groups.put(name, cache.newGroup(view.rules().endpointsOf(list)));
+            groups.put(name, newGroup(view.rules().endpointsOf(list)));
         });
         return groups;
     }

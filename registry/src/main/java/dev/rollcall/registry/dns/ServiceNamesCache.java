@@ -60,8 +60,8 @@ final class ServiceNamesCache {
         return names;
     }
 
-    EndpointGroup newGroup(List<Instance> endpoints) {
-        return new EndpointGroup(endpoints, serviceSuffix, balance, this::built);
+    EndpointGroup newGroup(List<Instance> endpoints, EndpointGroup.Service service) {
+        return new EndpointGroup(endpoints, service, serviceSuffix, balance, this::built);
     }
 
     /** Counts the memory of records and indexes that are kept. */

@@ -2,7 +2,6 @@ package dev.rollcall.registry.local;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.TimedStore;
-import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
@@ -89,7 +88,7 @@ public final class SiteGuard {
     private String apply(String site) {
         String reason = "this agent has --datacenter " + datacenter + ", but its cluster is the site " + site
                 + ", so it registers nothing: correct --join or --datacenter";
-        boolean refuses = DnsLabel.isLegal(site) && !site.equals(datacenter);
+        boolean refuses = SiteDirectory.isName(site) && !site.equals(datacenter);
         if (refuses && !reason.equals(refusal)) {
             LOG.error("{}", reason);
         }

@@ -38,6 +38,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * Confined to its loop.
  *
  * <pre>
- * Waiting, Removing               -- follow         --> TakingOver
+ * any open state                  -- follow         --> TakingOver
  * TakingOver                      -- finishTakeover --> Following
  * Waiting, TakingOver, Following  -- removeAll      --> Removing
  * any state                       -- close          --> Closed
@@ -105,8 +106,9 @@ final class CopyWriter {
     /**
      * @param table has its first list
      * @param isReachable whether this site can use the address of an instance
+     * @param isVerified whether the table holds the site of the link, and not another cluster at its addresses
      */
-    record Source(EndpointTable table, Predicate<Instance> isReachable) {}
+    record Source(EndpointTable table, Predicate<Instance> isReachable, BooleanSupplier isVerified) {}
 
     /**
      * @param writes make the copies of a service equal to the source
@@ -123,7 +125,7 @@ final class CopyWriter {
         this.prefix = SiteCopy.prefix(site);
         this.fence = fence;
         this.onCaughtUp = onCaughtUp;
-        this.allowance = new WriteAllowance(loop, shared::bytesPerHour);
+        this.allowance = new WriteAllowance(loop, shared::bytesPerHour, service -> changed(Set.of(service)));
         this.queue = new ReconcileQueue(loop, this::reconcile, this::ended);
         StoreSource keys = StoreSource.ofPrefix(shared.store.untimed(), prefix);
         KeyMirror.Listener<Change> listener =
@@ -134,7 +136,9 @@ final class CopyWriter {
 
     /** Starts to copy a source, unless that has been done. */
     void follow(Source source) {
-        if (state instanceof Waiting || state instanceof Removing) {
+        if (!(state instanceof Closed)
+                && source().filter(known -> known.table().equals(source.table()))
+                        .isEmpty()) {
             state = new TakingOver(source, new HashSet<>());
             reconcileAll();
         }
@@ -203,6 +207,10 @@ final class CopyWriter {
     /** Returns the number of instances that are left out for their address. */
     int unreachable() {
         return unreachable.values().stream().mapToInt(Integer::intValue).sum();
+    }
+
+    List<String> slowed() {
+        return allowance.slowed();
     }
 
     long heapBytes() {
@@ -275,6 +283,9 @@ final class CopyWriter {
         if (!isWriting()) {
             return Future.succeededFuture();
         }
+        if (source().filter(source -> !source.isVerified().getAsBoolean()).isPresent()) {
+            return Future.failedFuture(new ReconcileQueue.Outdated());
+        }
         ServiceView view = source().map(source -> source.table().snapshot().service(service))
                 .orElseGet(() -> ServiceView.of(service, 0, List.of()));
         // Endpoints come first, so that no list is empty in between.
@@ -331,13 +342,22 @@ final class CopyWriter {
 
     private Future<Void> store(String service, Difference difference) {
         if (allowance.isPaused(service)) {
-            return Future.failedFuture(tooFast);
+            // The end of the pause queues the service again. Until then it is no backlog of the link.
+            return send(difference.dead());
         }
-        allowance.pauseIfLow(service);
-        return send(difference.writes()).recover(cause -> {
-            boolean full = cause instanceof KeyValueException refused && refused.isFull();
-            return send(full ? difference.dead() : List.of()).compose(deleted -> Future.failedFuture(cause));
-        });
+        long bytes = difference.writes().stream().mapToLong(CopyWriter::sizeOf).sum();
+        return send(difference.writes())
+                .onSuccess(sent -> allowance.pauseIfLow(service, bytes))
+                .recover(cause -> {
+                    boolean full = cause instanceof KeyValueException refused && refused.isFull();
+                    return send(full ? difference.dead() : List.of()).compose(deleted -> Future.failedFuture(cause));
+                });
+    }
+
+    private static long sizeOf(Op write) {
+        return write instanceof Put put
+                ? (long) put.key().length() + put.value().length()
+                : 0;
     }
 
     private static long digest(String value) {
@@ -354,9 +374,7 @@ final class CopyWriter {
         long size = 0;
         for (int at = first; at < writes.size() && batch.size() < BATCH && size < BATCH_CHARACTERS; at++) {
             batch.add(writes.get(at));
-            size += writes.get(at) instanceof Put put
-                    ? put.key().length() + put.value().length()
-                    : 0;
+            size += sizeOf(writes.get(at));
         }
         long bytes = size;
         if (batch.isEmpty()) {

@@ -153,6 +153,7 @@ final class LinkSession {
     }
 
     private Running advance(Running last) {
+        reader.verify();
         Optional<LinkProblem> problem = reader.problem();
         Optional<CopyWriter.Source> source = reader.source();
         return source.isPresent() && problem.isEmpty() ? copy(last, source.get()) : keepOrExpire(last, problem);
@@ -202,6 +203,7 @@ final class LinkSession {
                 .put("copied", writer.hasCaughtUp())
                 .put("instances", writer.instances())
                 .put("unreachable", writer.unreachable())
+                .put("slowed", writer.slowed())
                 .put("omitted", reader.omittedInstances())
                 .put("limitBytes", shared.bytesPerSite());
         String content = report.encode();

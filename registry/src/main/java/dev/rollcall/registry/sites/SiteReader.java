@@ -13,6 +13,8 @@ import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.OnDemand;
 import io.vertx.core.Future;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -23,12 +25,16 @@ import java.util.function.Consumer;
  *
  * <pre>
  * Connecting -- connected --> Listing -- listed --> Listed
+ * Listed     -- verify    --> Foreign -- verify --> Connecting
  * any state  -- close     --> Closed
  * </pre>
  */
 final class SiteReader {
     /** A long list is as old as its first page, until the probe that follows it within this time. */
     private static final long FIRST_PROBE_MS = 10_000;
+
+    /** A cluster can get its name at any time. */
+    private static final long REREAD_MS = 5_000;
 
     private final SiteImporters shared;
     private final EventLoopExecutor loop;
@@ -39,8 +45,14 @@ final class SiteReader {
     private final Future<SiteImporters.Connection> connection;
 
     private State state = new Connecting();
-    /** The table of a few services lacks the site's directory, so it is read once, if the credentials allow that. */
-    private SiteDirectory firstRead = SiteDirectory.of("");
+    /** The table of a few services lacks the site's directory, so that is read apart, if the credentials allow it. */
+    private SiteDirectory lastRead = SiteDirectory.of("");
+
+    /** The history of the table when {@link #lastRead} was requested. A new one can be that of another cluster. */
+    private long readGeneration;
+
+    private long readMs;
+    private Future<?> reading = Future.succeededFuture();
 
     private sealed interface State {}
 
@@ -51,6 +63,9 @@ final class SiteReader {
 
     /** The table has had a complete list, and reconnects by itself. */
     private record Listed(EndpointTable table, long sinceMs) implements State {}
+
+    /** Another cluster has responded. The table is never copied again, because it could keep those instances as suspects. */
+    private record Foreign(EndpointTable table, LinkProblem problem) implements State {}
 
     private record Closed() implements State {}
 
@@ -82,19 +97,70 @@ final class SiteReader {
         if (!link.services().isEmpty()) {
             table.onDemand(new OnDemand(() -> true, true, Set.copyOf(link.services()), null));
         }
-        table.ofSite(site, (value, instance) -> SiteCopy.atWanAddress(instance), onChange);
+        table.ofSite(site, (value, instance) -> SiteCopy.atWanAddress(instance), services -> {
+            loop.run(this::verify);
+            onChange.accept(services);
+        });
         state = new Listing(table);
+        readGeneration = -1;
         table.ready().onSuccess(ready -> listed());
-        new TimedStore(loop, store)
+        readDirectory(table).onComplete(read -> {
+            if (state instanceof Listing) {
+                table.start();
+            }
+        });
+    }
+
+    private Future<?> readDirectory(EndpointTable table) {
+        long generation = table.version() == null ? 0 : generationOf(table);
+        readMs = loop.monotonicMs();
+        reading = new TimedStore(loop, connection.result().store())
                 .get(SiteDirectory.LINKS + site, SiteDirectory.NAME_KEY)
-                .onComplete(read -> {
-                    if (read.succeeded()) {
-                        read.result().found().forEach(pair -> firstRead = firstRead.with(pair.key(), pair.value()));
-                    }
-                    if (state instanceof Listing) {
-                        table.start();
-                    }
+                .map(KeyValue.TxnResult::found)
+                .recover(cause -> cause instanceof KeyValueException refused && refused.isDenied()
+                        ? Future.succeededFuture(List.of())
+                        : Future.failedFuture(cause))
+                .onSuccess(found -> {
+                    lastRead = SiteDirectory.of("");
+                    found.forEach(pair -> lastRead = lastRead.with(pair.key(), pair.value()));
+                    readGeneration = generation;
                 });
+        return reading;
+    }
+
+    private static long generationOf(EndpointTable table) {
+        return Objects.requireNonNull(table.version()).generation();
+    }
+
+    /** Notices that another cluster has taken the addresses of the link, or that the site is back. */
+    void verify() {
+        if (state instanceof Listed listed) {
+            if (knowsDirectory(listed.table())) {
+                mismatch(listed.table()).ifPresent(problem -> state = new Foreign(listed.table(), problem));
+            }
+            boolean due = !link.services().isEmpty() && loop.monotonicMs() - readMs >= REREAD_MS;
+            if (reading.isComplete() && (due || !knowsDirectory(listed.table()))) {
+                readDirectory(listed.table()).onSuccess(read -> verify());
+            }
+        } else if (state instanceof Foreign foreign) {
+            if (knowsDirectory(foreign.table()) && mismatch(foreign.table()).isEmpty()) {
+                foreign.table().close();
+                state = new Connecting();
+                connected(connection.result().store());
+            } else if (!link.services().isEmpty() && reading.isComplete()) {
+                var unused = readDirectory(foreign.table());
+            }
+        }
+    }
+
+    private boolean knowsDirectory(EndpointTable table) {
+        return link.services().isEmpty() || readGeneration == generationOf(table);
+    }
+
+    private boolean isVerified(Listed listed) {
+        return state.equals(listed)
+                && knowsDirectory(listed.table())
+                && mismatch(listed.table()).isEmpty();
     }
 
     private void listed() {
@@ -114,7 +180,7 @@ final class SiteReader {
     Optional<CopyWriter.Source> source() {
         return state instanceof Listed listed
                 ? Optional.of(new CopyWriter.Source(
-                        listed.table(), connection.result().isReachable()))
+                        listed.table(), connection.result().isReachable(), () -> isVerified(listed)))
                 : Optional.empty();
     }
 
@@ -129,6 +195,9 @@ final class SiteReader {
     }
 
     private Optional<EndpointTable> table() {
+        if (state instanceof Foreign foreign) {
+            return Optional.of(foreign.table());
+        }
         if (state instanceof Listing listing) {
             return Optional.of(listing.table());
         }
@@ -146,12 +215,14 @@ final class SiteReader {
         if (failure != null) {
             return unreadable(String.valueOf(failure.getMessage()).replace("rollcall: ", ""));
         }
+        if (state instanceof Foreign foreign) {
+            return Optional.of(foreign.problem());
+        }
         return state instanceof Listed listed ? problemOf(listed) : Optional.empty();
     }
 
-    private Optional<LinkProblem> problemOf(Listed listed) {
-        EndpointTable table = listed.table();
-        SiteDirectory other = link.services().isEmpty() ? table.directory() : firstRead;
+    private Optional<LinkProblem> mismatch(EndpointTable table) {
+        SiteDirectory other = link.services().isEmpty() ? table.directory() : lastRead;
         if (other.links().containsKey(site)) {
             return misconfigured(
                     "the cluster at " + link + " has a link to " + site + ", so it is not that site: correct --join");
@@ -160,6 +231,11 @@ final class SiteReader {
             return misconfigured(
                     "the cluster at " + link + " is the site " + other.name() + ": use that name, or correct --join");
         }
+        return Optional.empty();
+    }
+
+    private Optional<LinkProblem> problemOf(Listed listed) {
+        EndpointTable table = listed.table();
         for (String service : link.services()) {
             if (!table.holds(service)) {
                 return misconfigured("the site does not deliver " + service + ": check the permissions of the link");

@@ -20,8 +20,12 @@ class DnsHeapTest {
                 .mapToObj(i -> Records.instance("web", "i" + i, "10.0." + i / 250 + "." + i % 250, Status.PASSING))
                 .toList();
         AtomicLong counted = new AtomicLong();
-        EndpointGroup group =
-                new EndpointGroup(endpoints, "service.rollcall.", DnsBalance.ROUND_ROBIN, counted::addAndGet);
+        EndpointGroup group = new EndpointGroup(
+                endpoints,
+                EndpointGroup.Service.PLAIN,
+                "service.rollcall.",
+                DnsBalance.ROUND_ROBIN,
+                counted::addAndGet);
         RetainedHeap heap = new RetainedHeap(group);
         for (int ttlSeconds = 0; ttlSeconds < 3; ttlSeconds++) {
             counted.set(0); // another TTL replaces all records

@@ -28,6 +28,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DnsZoneTest {
     private final Vertx vertx = Vertx.vertx();
@@ -470,5 +472,43 @@ class DnsZoneTest {
             assertEquals("1000 80 s1, 9000 80 s2", shop(name), name);
         }
         assertEquals("100 80 s3", shop("old.shop"));
+    }
+
+    @Test
+    void tagOutranksAnIdAndEachSrvTargetLeadsToItsInstance() {
+        InstanceDetails withCheck =
+                InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withCheckTags(List.of("primary")));
+        put(Records.instance("db", "primary", "10.0.2.1", Status.PASSING).withDetails(withCheck));
+        awaitTable();
+        assertEquals(List.of(), data(resolve("primary.db", DnsRecordType.A)));
+
+        put(Records.instance("db", "standby", "10.0.2.2", Status.PASSING).toBuilder()
+                .tags(List.of("primary"))
+                .build());
+        awaitTable();
+        assertEquals(List.of("10.0.2.2"), data(resolve("primary.db", DnsRecordType.A)));
+        assertEquals(List.of("0a000201.addr.rollcall."), data(resolve("1.2.0.10.in-addr.arpa.", DnsRecordType.PTR)));
+        assertEquals(
+                List.of("10.0.2.1", "10.0.2.2"),
+                data(resolve("db", DnsRecordType.SRV)).stream()
+                        .flatMap(srv ->
+                                data(resolve(srv.substring(srv.lastIndexOf(' ') + 1), DnsRecordType.A)).stream())
+                        .sorted()
+                        .toList());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 5, 10, 33, 99})
+    void splitSurvivesTheRoundingOfHaproxy(int percent) {
+        for (int i = 0; i < 8; i++) {
+            putShop((i < 4 ? "old" : "new") + i, Map.of(), i < 4 ? "v1" : "v2");
+        }
+        store.put(ServiceRules.key("shop"), "{\"split\":{\"v2\":" + percent + "}}");
+        awaitTable();
+        double[] sums = new double[2];
+        data(resolve("shop", DnsRecordType.SRV))
+                .forEach(srv -> sums[srv.contains("new") ? 1 : 0] +=
+                        Math.ceil(Double.parseDouble(srv.split(" ", -1)[1]) / 256));
+        assertEquals(percent, 100 * sums[1] / (sums[0] + sums[1]), Math.min(percent, 100 - percent) / 20.0);
     }
 }

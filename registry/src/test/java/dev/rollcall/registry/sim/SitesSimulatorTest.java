@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three sites that import each other, on simulated stores and networks. */
 @Tag("slow")
@@ -424,5 +425,61 @@ class SitesSimulatorTest {
     void linkOutlastsTheDeletionOfAllInstances() {
         east.store.keys.delete(east.store.keys.keys(InstanceRecord.INSTANCES).toArray(String[]::new));
         expect(5_000, "web@west", "w1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void nothingIsCopiedFromAClusterThatTakesTheAddressOfALink(boolean someServices) {
+        Runnable empty = west.store.keys.backup();
+        west.store.keys.put(SiteDirectory.NAME_KEY, "staging");
+        Stream.of("s1", "s2", "s3", "s4").forEach(id -> west.set("web", id, PASSING));
+        Runnable staging = west.store.keys.backup();
+        east.unlink("west");
+        west.store.restore(empty);
+        IntStream.range(0, 50).forEach(write -> west.store.keys.put(SiteDirectory.NAME_KEY, "west"));
+        east.link("west", someServices ? new String[] {"web"} : new String[0]);
+        expect(30_000, "web@west", "w1");
+        List<String> lists = east.sidecar().follow("web@west");
+
+        west.store.restore(staging);
+        expect(60_000, "web@west", "w1");
+        assertTrue(east.state("west").problem().contains("is the site staging"), east.state("west")::toString);
+
+        west.store.restore(empty);
+        west.set("web", "w2", PASSING);
+        expect(60_000, "web@west", "w1 w2");
+        assertEquals(List.of("w1", "w1 w2"), lists);
+
+        west.store.keys.put(SiteDirectory.NAME_KEY, "staging");
+        events.run(30_000);
+        west.set("web", "s1", PASSING);
+        expect(30_000, "web@west", "w1 w2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 5})
+    void servicesWithLargeChangesSlowOnlyThemselves(int services) {
+        east.bytesPerHour = 2 << 20;
+        List.copyOf(east.nodes).forEach(SimulatedSite.Node::restart);
+        events.run(10_000);
+        for (int round = 0; round < 400; round++) {
+            for (int record = 0; record < 6 * services; record++) {
+                west.set("large" + record / 6, "w" + record, PASSING, round + "x".repeat(2_000));
+            }
+            west.set("web", "w2", round % 20 < 10 ? PASSING : DRAINING);
+            events.run(2_000);
+            assertEquals(Phase.UP, east.state("west").phase());
+            if (round % 10 == 0) {
+                expect(0, "web@west", round % 20 < 10 ? "w1 w2" : "w1");
+            }
+        }
+        assertTrue(
+                String.valueOf(east.store.keys.get(SiteLink.REPORTS + "west")).contains("large0"));
+        west.set("large0", "w0", DRAINING);
+        expect(1_000, "large0@west", "w1 w2 w3 w4 w5");
+        events.run(1_800_000);
+        assertEquals(
+                west.store.keys.get(InstanceRecord.instanceKey("large0", "w1")),
+                east.store.keys.get("rollcall/sites/west/large0/w1"));
     }
 }

@@ -2,6 +2,7 @@ package dev.rollcall.agent.xds;
 
 import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.net.text.Labels;
+import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.Vertx;
@@ -15,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +42,7 @@ final class ServiceDirectory {
 
     private final Vertx vertx;
     private final Catalog catalog;
+    private final BooleanSupplier hasUsers;
     /** A list ends after one more, which shows that it is too long. */
     private final long maxServices;
 
@@ -58,7 +61,8 @@ final class ServiceDirectory {
     /** @param service the label, whose permission the cluster needs */
     record Listed(String service, Protocol protocol) {}
 
-    ServiceDirectory(Vertx vertx, Catalog catalog, XdsService.Limits limits) {
+    ServiceDirectory(Vertx vertx, Catalog catalog, XdsService.Limits limits, BooleanSupplier hasUsers) {
+        this.hasUsers = hasUsers;
         this.vertx = vertx;
         this.catalog = catalog;
         this.maxServices = Math.min(Requests.MAX_NAMES, limits.maxBytes() / XdsStream.CLUSTER_BYTES);
@@ -99,7 +103,7 @@ final class ServiceDirectory {
         long startMs = nowMs();
         Map<String, Protocol.Votes> votes = new HashMap<>();
         Map<String, String> names = new TreeMap<>();
-        SubsetClusters subsets = new SubsetClusters(subsetBytes);
+        SubsetClusters subsets = new SubsetClusters(subsetBytes, hasUsers.getAsBoolean());
         Consumer<ServiceView> count = view -> (view.failover().isEmpty()
                         ? List.of(view)
                         : view.failover().values())
@@ -128,7 +132,8 @@ final class ServiceDirectory {
             votes.computeIfAbsent(view.name(), name -> new Protocol.Votes()).add(view.instances(), "");
             view.instances().forEach(subsets::add);
             String name = view.registeredName();
-            if (!name.equals(view.name()) && HOST.matcher(name).matches()) {
+            boolean hidesSite = hasUsers.getAsBoolean() && Target.namesSite(name);
+            if (!name.equals(view.name()) && !hidesSite && HOST.matcher(name).matches()) {
                 names.putIfAbsent(view.name(), name);
             }
         }

@@ -27,12 +27,15 @@ final class SubsetClusters {
     private final Map<String, Map<Subset, Protocol.Votes>> byService = new HashMap<>();
     private final BudgetShares shares = new BudgetShares();
     private final Set<String> omitted = new TreeSet<>();
+    private final boolean ownersFirst;
     private long freeBytes;
 
     /** The texts before and after the name of the service. */
     private record Subset(String prefix, String suffix) {}
 
-    SubsetClusters(long maxBytes) {
+    /** @param ownersFirst whether a subset replaces a registered name with the same text */
+    SubsetClusters(long maxBytes, boolean ownersFirst) {
+        this.ownersFirst = ownersFirst;
         this.freeBytes = maxBytes;
     }
 
@@ -70,15 +73,17 @@ final class SubsetClusters {
         freeBytes -= bytes;
     }
 
-    /** Adds the clusters of a service under one of its names, if the list stays within its size. A registered name keeps its meaning. */
+    /** Adds the clusters of a service under one of its names, if the list stays within its size. */
     void addTo(Map<String, Listed> list, long maxSize, String service, String name) {
         Map<Subset, Protocol.Votes> subsets = byService.getOrDefault(service, Map.of());
         if (!subsets.isEmpty() && list.size() + subsets.size() > maxSize) {
             omitted.add(service);
             return;
         }
-        subsets.forEach((subset, votes) ->
-                list.putIfAbsent(subset.prefix() + name + subset.suffix(), new Listed(service, votes.winner())));
+        subsets.forEach((subset, votes) -> list.merge(
+                subset.prefix() + name + subset.suffix(),
+                new Listed(service, votes.winner()),
+                (named, own) -> ownersFirst ? own : named));
     }
 
     /** Returns the services whose subsets did not fit. */

@@ -11,6 +11,7 @@ import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.net.heap.HeapPool;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.Targets;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -75,14 +76,16 @@ public final class XdsService implements CallHandler {
     private Feeds feedsOf(Context context) {
         Feeds feeds = context.get(this);
         if (feeds == null) {
-            feeds = new Feeds(this, new ServiceDirectory(vertx, catalog, limits));
+            feeds = new Feeds(this, new ServiceDirectory(vertx, catalog, limits, gate::isAuthenticationEnabled));
             context.put(this, feeds);
         }
         return feeds;
     }
 
     ServiceFeed newFeed(List<Target> candidates) {
-        return new ServiceFeed(candidates, vertx, lookup, hosts::resolveName);
+        List<Target> ordered =
+                gate.isAuthenticationEnabled() ? Targets.ownersFirst(candidates, lookup.directory()) : candidates;
+        return new ServiceFeed(ordered, vertx, lookup, hosts::resolveName);
     }
 
     public int streams() {

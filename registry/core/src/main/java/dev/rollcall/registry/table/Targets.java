@@ -2,14 +2,17 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.registry.model.Footprint;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
 import io.vertx.core.Future;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apiguardian.api.API;
@@ -17,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Looks up and follows {@link Target}s. Each method takes the {@link Target#candidates} of a text that the caller may read. The
- * first one whose service has instances applies, so a registered name keeps its meaning. Thread-safe.
+ * first one whose service has instances applies, so a registered name keeps its meaning, except after {@link #ownersFirst}.
+ * Thread-safe.
  */
 @API(status = API.Status.INTERNAL)
 public final class Targets {
@@ -59,6 +63,36 @@ public final class Targets {
     }
 
     /**
+     * Returns the candidates for a store with users, in which a service {@code web:grpc} of another team must not take that target
+     * from {@code web}. The name of a known site always means that site. The subsets are repeated in front, with the shortest name
+     * first, where each applies if its service exists. Many names have dots, so one with tags also needs such instances.
+     */
+    public static List<Target> ownersFirst(List<Target> candidates, SiteDirectory sites) {
+        if (candidates.size() == 1) {
+            return candidates;
+        }
+        List<Target> atSite = candidates.stream()
+                .filter(one -> sites.inUse() && sites.knows(one.site()))
+                .toList();
+        List<Target> kept = atSite.isEmpty() ? candidates : atSite;
+        List<Target> ordered = new ArrayList<>(kept.subList(1, kept.size()));
+        Collections.reverse(ordered);
+        ordered.addAll(kept);
+        return List.copyOf(ordered);
+    }
+
+    /** Whether {@link #ownersFirst} has put the candidate at this position. */
+    private static boolean isRepeated(List<?> candidates, int position) {
+        return candidates.lastIndexOf(candidates.get(position)) > position;
+    }
+
+    private static boolean hasSubset(Target target, ServiceView whole) {
+        return target.tags().isEmpty()
+                ? whole.exists()
+                : whole.routed(target.tags()).instances().stream().anyMatch(target::maySelect);
+    }
+
+    /**
      * Returns the candidate that applies; the first one if none has instances. A name that cannot be loaded does not hide a
      * subset whose instances are in memory.
      *
@@ -68,6 +102,13 @@ public final class Targets {
         Future<Resolved> first = find.apply(candidates.get(0)).map(found -> new Resolved(candidates.get(0), found));
         if (candidates.size() == 1) {
             return first;
+        }
+        if (isRepeated(candidates, 0)) {
+            return first.transform(result -> result.succeeded()
+                            && hasSubset(
+                                    candidates.get(0), result.result().whole().view())
+                    ? first
+                    : find(candidates.subList(1, candidates.size()), find));
         }
         return first.transform(result -> result.succeeded()
                         && exists(result.result().whole())
@@ -174,7 +215,8 @@ public final class Targets {
         Follower(List<Subset> candidates, Listener listener) {
             this.candidates = candidates;
             this.listener = listener;
-            this.chosen = candidates.get(0);
+            this.chosen =
+                    candidates.get(candidates.size() - Set.copyOf(candidates).size());
         }
 
         void changed(Target list, ServiceView whole, boolean reset) {
@@ -203,9 +245,11 @@ public final class Targets {
 
         /** Returns null until the deciding lists have arrived. Without any instances, the last choice stays. */
         private @Nullable Subset choose() {
-            for (Subset candidate : candidates) {
+            for (int position = 0; position < candidates.size(); position++) {
+                Subset candidate = candidates.get(position);
                 ServiceView view = services.get(listOf(candidate.target));
-                if (view == null || view.exists()) {
+                if (view == null
+                        || (isRepeated(candidates, position) ? hasSubset(candidate.target, view) : view.exists())) {
                     return view == null ? null : candidate;
                 }
             }

@@ -71,7 +71,7 @@ public record ServiceAttributes(
                 name, id, weights, addressInherited, consulExtension, ports, checkTags, wanAddress, from);
     }
 
-    ServiceAttributes withCheckTags(List<String> tags) {
+    public ServiceAttributes withCheckTags(List<String> tags) {
         return new ServiceAttributes(
                 name, id, weights, addressInherited, consulExtension, ports, tags, wanAddress, site);
     }

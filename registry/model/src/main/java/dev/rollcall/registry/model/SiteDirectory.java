@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,8 @@ public record SiteDirectory(
     public static final String LINKS = PREFIX + "link.";
     public static final String IMPORTERS = PREFIX + "importer.";
 
+    private static final Pattern NAME = Pattern.compile("[a-z0-9_-]{1,63}");
+
     /** The others have a meaning in DNS names. */
     private static final Set<String> RESERVED = Set.of(ALL, "service", "node", "addr", "port", "dc", "ns");
 
@@ -61,12 +64,21 @@ public record SiteDirectory(
     /** Returns its argument if a site can have this name, or throws {@link InvalidServiceException}. */
     public static String requireName(String site) {
         Validation.check(!RESERVED.contains(site), "the name '%s' is reserved: name a single site, such as west", site);
-        return DnsLabel.require("site name", site);
+        Validation.check(
+                isName(site),
+                "site name '%s' is not valid: use 1 to 63 of a-z, 0-9, '-' and '_'",
+                JsonReader.shortened(site));
+        return site;
+    }
+
+    /** Whether a text has the form of a site's name, which is that of a datacenter of Consul. */
+    public static boolean isName(String text) {
+        return NAME.matcher(text).matches();
     }
 
     /** Returns the directory after the change of any key. The value is null for a deletion. */
     public SiteDirectory with(String key, @Nullable String value) {
-        String label = value != null && DnsLabel.isLegal(value) ? value : "";
+        String label = value != null && isName(value) ? value : "";
         ServiceRules rules = defaults;
         if (key.equals(DEFAULTS_KEY)) {
             rules = value == null ? ServiceRules.NONE : ServiceRules.decode(value);
@@ -85,7 +97,7 @@ public record SiteDirectory(
         String site = key.substring(key.indexOf('.', PREFIX.length()) + 1);
         Map<String, T> changed = new TreeMap<>(old);
         changed.remove(site);
-        if (value != null && changed.size() < MAX_LINKS && DnsLabel.isLegal(site) && !RESERVED.contains(site)) {
+        if (value != null && changed.size() < MAX_LINKS && isName(site) && !RESERVED.contains(site)) {
             changed.put(site, decode.apply(value));
         }
         return Collections.unmodifiableMap(changed);

@@ -47,7 +47,7 @@ public record Target(
     private static final Pattern QUERY = Pattern.compile("\\?\\w+=");
     private static final Pattern PORT = Pattern.compile(":([A-Za-z][\\w-]*)$");
 
-    private static final Pattern SITE = Pattern.compile("(?i)(?:@|\\.service\\.)([a-z0-9-]{1,63})(:[\\w-]+)?$");
+    private static final Pattern SITE = Pattern.compile("(?i)(?:@|\\.service\\.)([a-z0-9_-]{1,63})(:[\\w-]+)?$");
     private static final Pattern SUBSET_FIELD = Pattern.compile("(?i)tag|meta|zone");
 
     public Target {
@@ -198,6 +198,13 @@ public record Target(
     /** Returns the matching instances in any status, each with the chosen port as its {@link Instance#port}. */
     public List<Instance> select(List<Instance> instances) {
         return instances.stream().filter(this::matches).map(this::atPort).toList();
+    }
+
+    /** Whether an instance matches, or will when its checks set their tags. */
+    public boolean maySelect(Instance instance) {
+        List<String> ofChecks = instance.details().attributes().checkTags();
+        return matches(instance)
+                || tags.stream().anyMatch(tag -> ofChecks.stream().anyMatch(tag::equalsIgnoreCase));
     }
 
     private boolean matches(Instance instance) {

@@ -22,6 +22,10 @@ public final class LinkProblems {
             problems.add(link.number("unreachable")
                     + " instances at loopback addresses are left out: give them a WAN address");
         }
+        if (!link.texts("slowed").isEmpty()) {
+            problems.add("the copies of " + String.join(", ", link.texts("slowed"))
+                    + " lag, because they change faster than this store may grow: find the instances that flap there");
+        }
         return problems.stream().map(problem -> site + ": " + problem).toList();
     }
 }

@@ -177,7 +177,7 @@ record CatalogRoutes(
     /** Instances of one service in any status. */
     void service(RoutingContext context) {
         Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
-        list(context, CATALOG, entries -> entries.filter(selected), SplitEntries::of);
+        list(context, CATALOG, (view, entries) -> entries.get().filter(selected), SplitEntries::of);
     }
 
     /** Instances of one service with their health checks. */
@@ -191,28 +191,37 @@ record CatalogRoutes(
         list(
                 context,
                 namesAgent ? HEALTH_OF_AGENT : HEALTH,
-                entries -> entries.filter(onlyPassing ? selected.and(passing) : selected),
+                (view, entries) -> entries.get().filter(onlyPassing ? selected.and(passing) : selected),
                 (view, found) -> SplitEntries.of(view, found).filter(entry -> !onlyPassing || !entry.withheld()));
     }
 
     void checksOfService(RoutingContext context) {
         Predicate<ServiceEntry> selected = nodeMeta(context);
-        Function<ServiceEntry, Stream<Check>> checks = entry -> entry.checks().stream();
-        list(context, NodeRoutes.CHECKS, all -> all.filter(selected).flatMap(checks), (view, all) -> all.get());
+        Function<ServiceEntry, Stream<Check>> checks = entry -> Stream.concat(
+                entry.checks().stream(), entry.withheld() ? Stream.of(Check.ofWithheld(entry)) : Stream.empty());
+        list(
+                context,
+                NodeRoutes.CHECKS,
+                (view, all) -> SplitEntries.of(view, all).filter(selected).flatMap(checks),
+                (view, all) -> all.get());
     }
 
     /** @param split applies the split to the content that has passed the filter */
     private <T> void list(
             RoutingContext context,
             Elements<T> elements,
-            Function<Stream<ServiceEntry>, Stream<T>> content,
+            BiFunction<ServiceView, Supplier<Stream<ServiceEntry>>, Stream<T>> content,
             BiFunction<ServiceView, Supplier<Stream<T>>, Stream<T>> split) {
         if (isOfServers(context)) {
             Predicate<Instance> named = instance -> instance.service().equals(Nodes.SERVICE);
             TableQueries.read(
                     context,
                     ReadScope.of(ApiRequest.of(context)).require(Nodes.SERVICE).map(true),
-                    permitted -> byNode.listAll(context, elements, (view, read) -> content.apply(view.entries(named))));
+                    permitted -> byNode.listAll(
+                            context,
+                            elements,
+                            (view, read) -> content.apply(
+                                    ServiceView.of(Nodes.SERVICE, 0, List.of()), () -> view.entries(named))));
             return;
         }
         TableQueries.checkFilter(context, elements);
@@ -221,7 +230,7 @@ record CatalogRoutes(
             ServiceView view = mayFailOver(context) ? found.view().routed(subsetOf(context)) : found.view();
             byNode.definitions().read(context, elements.equals(CATALOG) ? List.of() : List.of(view), read -> {
                 Supplier<Stream<T>> entries =
-                        () -> content.apply(nearFirst(context, view).map(entry -> entry.with(read)));
+                        () -> content.apply(view, () -> nearFirst(context, view).map(entry -> entry.with(read)));
                 if (TableQueries.hasFilter(context)) {
                     TableQueries.read(context, queries.matching(context, elements, entries.get()), some -> {
                         Stream<T> shown = split.apply(view, some::stream);
@@ -261,7 +270,7 @@ record CatalogRoutes(
                 .sorted(Comparator.comparing((Instance one) -> !one.agent().id().equalsIgnoreCase(node))
                         .thenComparing(one -> one.agent().id(), String.CASE_INSENSITIVE_ORDER)
                         .thenComparing(Instance::registeredId, String.CASE_INSENSITIVE_ORDER))
-                .map(instance -> ServiceEntry.of(instance, agent.datacenter(), view.index()));
+                .map(ServiceEntry.in(view, agent.datacenter(), view.index()));
     }
 
     /** Selects instances that have all tags of the request, in any case. */

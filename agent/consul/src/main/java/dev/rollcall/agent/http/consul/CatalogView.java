@@ -5,8 +5,6 @@ import dev.rollcall.agent.http.consul.common.CommonParameters;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.agents.Nodes.Agent;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.model.Rank;
-import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.ext.web.RoutingContext;
@@ -70,17 +68,18 @@ record CatalogView(
         return entries(failsOver ? ServiceView::routed : UnaryOperator.identity(), instance -> true);
     }
 
-    /** Returns those of {@link #entries(RoutingContext)} that this agent's probes have taken out. */
-    Stream<ServiceEntry> unreachable(RoutingContext context) {
+    /** Returns those of {@link #entries(RoutingContext)} that are healthy, but get no traffic because of a split or a probe. */
+    Stream<ServiceEntry> withheld(RoutingContext context) {
         boolean failsOver = CommonParameters.site(context).isEmpty();
-        Predicate<Instance> failed = one -> one.isEndpoint() && Rank.of(one, Split.NONE) != Rank.USABLE;
+
         return services.services().stream()
                 .map(view -> failsOver ? view.routed() : view)
-                .filter(view -> view.instances().stream().anyMatch(failed))
+                .filter(view ->
+                        view.instances().stream().filter(Instance::isEndpoint).count()
+                                > view.endpoints().size())
                 .flatMap(view -> SplitEntries.of(
-                        view,
-                        () -> view.instances().stream().map(one -> ServiceEntry.of(one, datacenter, view.index()))))
-                .filter(entry -> entry.withheld() && failed.test(entry.instance()));
+                        view, () -> view.instances().stream().map(ServiceEntry.in(view, datacenter, view.index()))))
+                .filter(ServiceEntry::withheld);
     }
 
     /** Selects among the instances of this site, because a node of another one can have the same name. */
@@ -102,7 +101,7 @@ record CatalogView(
                     ServiceView view = views.next();
                     service = list.apply(view).instances().stream()
                             .filter(wanted)
-                            .map(instance -> ServiceEntry.of(instance, datacenter, view.index()))
+                            .map(ServiceEntry.in(list.apply(view), datacenter, view.index()))
                             .iterator();
                 }
                 if (!service.hasNext()) {

@@ -46,6 +46,10 @@ record Node(String name, String address, String datacenter, long index, NodeStat
                         .toString();
     }
 
+    Node withSiteInName() {
+        return new Node(name + "." + datacenter, address, datacenter, index, state, agent);
+    }
+
     boolean isNamed(String nameOrId) {
         return name.equalsIgnoreCase(nameOrId) || (nameOrId.length() == ID_LENGTH && id().equals(nameOrId));
     }

@@ -205,10 +205,9 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
         listAll(context, CHECKS, (view, read) -> {
             Stream<Check> ofNodes = view.newNodes().filter(selected).flatMap(node -> node.checks().stream());
             Predicate<ServiceEntry> onSelected = entry -> selected.test(entry.node());
-            Stream<Check> ofProbes =
-                    view.unreachable(context).filter(onSelected).map(Check::ofWithheld);
+            Stream<Check> withheld = view.withheld(context).filter(onSelected).map(Check::ofWithheld);
             Stream<Check> ofServices = checks(view.entries(context).filter(onSelected), read);
-            return Stream.concat(ofNodes, Stream.concat(ofServices, ofProbes))
+            return Stream.concat(ofNodes, Stream.concat(ofServices, withheld))
                     .filter(check -> state.equals("any") || check.status().equals(state));
         });
     }

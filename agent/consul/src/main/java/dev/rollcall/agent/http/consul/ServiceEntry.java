@@ -6,12 +6,16 @@ import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.StatusWeights;
+import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
 
 /**
  * An instance as Consul clients see it: a service on a node, with the name and id that it was registered with.
@@ -33,6 +37,26 @@ record ServiceEntry(
     static ServiceEntry of(Instance instance, String datacenter, long index) {
         Attributes attributes = Attributes.of(instance.details().attributes());
         return new ServiceEntry(instance, attributes, Node.of(instance, datacenter, index), index, Map.of(), false);
+    }
+
+    /**
+     * Returns the converter of the instances of a list. Clients tell entries apart by node and id, so a node whose name is also that
+     * of an earlier site gets its own site appended.
+     */
+    static Function<Instance, ServiceEntry> in(ServiceView list, String datacenter, long index) {
+        Map<String, String> siteOfNode = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        if (list.instances().stream().anyMatch(one -> !one.site().isEmpty())) {
+            list.instances()
+                    .forEach(one ->
+                            siteOfNode.merge(one.agent().id(), one.site(), BinaryOperator.minBy(String::compareTo)));
+        }
+        return instance -> {
+            ServiceEntry entry = of(instance, datacenter, index);
+            return instance.site()
+                            .equals(siteOfNode.getOrDefault(instance.agent().id(), ""))
+                    ? entry
+                    : new ServiceEntry(instance, entry.attributes, entry.node.withSiteInName(), index, Map.of(), false);
+        };
     }
 
     /** Returns the entry of an agent that holds the store, in the service {@code consul}. */

@@ -426,6 +426,8 @@ public final class DiscoveryRoutes {
         }
         ReadScope.of(ApiRequest.of(context))
                 .readable(candidates)
+                .map(readable ->
+                        gate.isAuthenticationEnabled() ? Targets.ownersFirst(readable, lookup.directory()) : readable)
                 .compose(readable ->
                         isStream(context) ? follow(context, readable, request) : lookUp(context, readable, request))
                 .onFailure(context::fail);

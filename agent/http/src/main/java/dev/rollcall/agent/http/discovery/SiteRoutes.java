@@ -84,7 +84,7 @@ public record SiteRoutes(EndpointTable table, Catalog catalog, KeyValue store, G
                 .mergeIn(state.encode());
         List.of("definition", "copied", "sinceMs").forEach(link::remove);
         if (!readsAll) {
-            List.of("services", "incomplete", "problem").forEach(link::remove);
+            List.of("services", "incomplete", "slowed", "problem").forEach(link::remove);
         }
         return link.put("importer", table.directory().importers().getOrDefault(site, ""))
                 .put("lagSeconds", table.sites().lagMs(site) / 1_000);
