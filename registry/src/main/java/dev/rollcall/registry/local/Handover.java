@@ -119,6 +119,14 @@ public final class Handover {
         return Future.succeededFuture();
     }
 
+    /** Returns for how long a stop that begins now keeps the instances beyond their TTL. */
+    public Future<Duration> remaining() {
+        return loop.call(() -> Future.succeededFuture(
+                isAnnounced() && Objects.requireNonNull(announced).id() != 0
+                        ? Duration.ofNanos(endNanos - loop.nanoTime())
+                        : Duration.ZERO));
+    }
+
     private boolean isAnnounced() {
         return announced != null && loop.nanoTime() - endNanos < 0;
     }

@@ -41,6 +41,14 @@ public final class TxnParts {
         return Compare.newBuilder().setKey(key).setTarget(target).setResult(Compare.CompareResult.EQUAL);
     }
 
+    public static Compare hasLease(ByteString key, long lease) {
+        return Compare.newBuilder()
+                .setKey(key)
+                .setTarget(Compare.CompareTarget.LEASE)
+                .setLease(lease)
+                .build();
+    }
+
     public static RequestOp get(RangeRequest.Builder range) {
         return RequestOp.newBuilder().setRequestRange(range).build();
     }

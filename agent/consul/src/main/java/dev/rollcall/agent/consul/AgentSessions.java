@@ -11,19 +11,25 @@ import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.KeyValue;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.Json;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +45,7 @@ public final class AgentSessions {
     private static final int UNIT_BYTES = 512;
     private static final Logger LOG = LoggerFactory.getLogger(AgentSessions.class);
     private static final long REVIEW_MS = 1_000;
+    private static final int PARALLEL_MOVES = 32;
     /** Of this many reviews, one repeats the calls to the store that are not urgent. */
     private static final int REVIEWS_PER_POLL = 10;
     /** Reviews in which a restarted agent can register the checks of its sessions again. */
@@ -187,6 +194,29 @@ public final class AgentSessions {
         }
     }
 
+    /** Gives the sessions that this agent renews the time of a handover. The next run gives them their usual TTL again. Never fails. */
+    public Future<Void> handOver(Duration time) {
+        if (time.toSeconds() <= Sessions.AGENT_TTL_SECONDS) {
+            return Future.succeededFuture();
+        }
+        Queue<Tracked> rest = new ConcurrentLinkedQueue<>(sessions.values());
+        rest.removeIf(tracked -> !isRenewed(tracked.session) || tracked.hasFailed());
+        close();
+        return Future.join(IntStream.range(0, PARALLEL_MOVES)
+                        .mapToObj(worker -> Future.<Void>future(done -> handOver(rest, time, done)))
+                        .toList())
+                .mapEmpty();
+    }
+
+    private void handOver(Queue<Tracked> rest, Duration time, Promise<Void> done) {
+        Tracked next = rest.poll();
+        if (next == null) {
+            done.complete();
+        } else {
+            next.move(Sessions.seconds(time)).onComplete(moved -> loop.run(() -> handOver(rest, time, done)));
+        }
+    }
+
     public void close() {
         vertx.cancelTimer(timer);
         sessions.values().forEach(Tracked::close);
@@ -209,12 +239,16 @@ public final class AgentSessions {
         private final AtomicBoolean warned = new AtomicBoolean();
         private volatile boolean leasesChecked;
 
+        /** Whether the session is adopted, and may still have the leases of a handover. */
+        private final AtomicBoolean inherited;
+
         Tracked(Session session, int graceReviews, @Nullable Backend creator) {
             this.creator = creator;
             this.clients = users.acquire(creator);
             this.leasesChecked = graceReviews == 0 || session.lockDelayLease() == 0;
             this.session = session;
             this.graceReviews = graceReviews;
+            this.inherited = new AtomicBoolean(graceReviews > 0 && isRenewed(session));
         }
 
         synchronized void start() {
@@ -227,6 +261,42 @@ public final class AgentSessions {
                 loop.run(keeper::renewNow);
             }
             observe();
+            endHandover();
+        }
+
+        synchronized boolean hasFailed() {
+            return failed;
+        }
+
+        Future<Session> move(long ttlSeconds) {
+            return SessionUsers.asAny(clients, client -> new SessionMove(client, session).to(ttlSeconds))
+                    .onFailure(cause -> LOG.warn(
+                            "Consul sessions: session {} may end early, because its TTL cannot be changed for a handover: {}",
+                            Json.encode(session.id()),
+                            cause.getMessage()));
+        }
+
+        /** With the TTL of a handover, the locks would outlast a crash of this agent for too long. */
+        private void endHandover() {
+            if (!closed && inherited.getAndSet(false)) {
+                SessionUsers.asAny(clients, client -> client.timeToLive(session.lease(), false))
+                        .onFailure(cause -> inherited.set(true))
+                        .onSuccess(lease -> {
+                            if (lease.getGrantedTTL() > Sessions.AGENT_TTL_SECONDS) {
+                                move(Sessions.AGENT_TTL_SECONDS).onComplete(this::replaceWith);
+                            }
+                        });
+            }
+        }
+
+        /** After a failure it is unknown which leases the session has, so the sessions are read again. */
+        private void replaceWith(AsyncResult<Session> moved) {
+            remove(session.id());
+            if (moved.succeeded()) {
+                adopt(moved.result());
+            } else {
+                loading.set(false);
+            }
         }
 
         /** The record of an adopted session can name any lease, which this agent must not keep alive. */
@@ -312,6 +382,9 @@ public final class AgentSessions {
                 var unused = end();
             }
             observe();
+            if (poll) {
+                endHandover();
+            }
             if (poll && checkNode != null && !closed) {
                 // The list of nodes is followed only while it is read.
                 checkNode.run();

@@ -77,6 +77,7 @@ public record KeyWrite(ByteString key, ByteString value, long flags, Condition c
         TxnRequest.Builder txn = write(state, new KeyInfo(flags, state.keyInfo().lockIndex() + 1), lease)
                 .addCompare(unchanged(StoreKeys.lockDelay(key), null))
                 .addCompare(TxnParts.createdAt(StoreKeys.session(session.id()), session.createIndex()))
+                .addCompare(TxnParts.hasLease(StoreKeys.session(session.id()), session.lease()))
                 .addSuccess(TxnParts.put(StoreKeys.lock(key), id, session.lease()));
         if (session.lockDelayLease() != 0) {
             txn.addSuccess(TxnParts.put(StoreKeys.lockDelay(key), id, session.lockDelayLease()));

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Consul session. Its record is attached to its lease and never changes, so that the session exists exactly as long as the
+ * A Consul session. Its record is attached to its lease, so that the session exists exactly as long as the
  * record.
  *
  * @param id UUID

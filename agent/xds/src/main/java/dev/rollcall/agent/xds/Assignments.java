@@ -50,10 +50,11 @@ final class Assignments {
      * @param site empty for this site
      * @param weight at least 1
      * @param group the name of its locality within the zone; all endpoints of a group have the same weight
+     * @param part see {@link Parts}
      */
-    record Endpoint(String address, int port, String site, String zone, long weight, String group) {
+    record Endpoint(String address, int port, String site, String zone, long weight, String group, String part) {
         private Endpoint withWeight(long share) {
-            return new Endpoint(address, port, site, zone, share, group);
+            return new Endpoint(address, port, site, zone, share, group, part);
         }
 
         private String socket() {
@@ -65,8 +66,13 @@ final class Assignments {
      * The clients that get the same assignment.
      *
      * @param zone empty for no preference
+     * @param part whose endpoints come first. The others follow, so that no call fails for the loss of a part
      */
-    record Audience(String zone, boolean wantsStandby) {}
+    record Audience(String zone, boolean wantsStandby, String part) {
+        Audience(String zone, boolean wantsStandby) {
+            this(zone, wantsStandby, Parts.NONE);
+        }
+    }
 
     /**
      * Returns the endpoints of a view. Those without a port or an IP address are left out, and equal ones are merged.
@@ -85,8 +91,9 @@ final class Assignments {
                 String zone = new String(instance.zone().getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
                 String text = NetUtil.toAddressString(address);
                 String group = groups.apply(instance);
-                Endpoint endpoint =
-                        new Endpoint(text, instance.port(), instance.site(), zone, instance.effectiveWeight(), group);
+                String part = Parts.name(view.rules().split().partOf(instance));
+                Endpoint endpoint = new Endpoint(
+                        text, instance.port(), instance.site(), zone, instance.effectiveWeight(), group, part);
                 distinct.merge(new Socket(address, instance.port()), endpoint, Assignments::merge);
             }
         }
@@ -95,7 +102,8 @@ final class Assignments {
 
     private static Endpoint merge(Endpoint first, Endpoint same) {
         long weight = first.weight() + same.weight();
-        return new Endpoint(first.address(), first.port(), first.site(), first.zone(), weight, "sum" + weight);
+        return new Endpoint(
+                first.address(), first.port(), first.site(), first.zone(), weight, "sum" + weight, first.part());
     }
 
     /**
@@ -119,6 +127,9 @@ final class Assignments {
     /** Returns an assignment without its name. */
     static ByteString encode(List<Endpoint> endpoints, List<Endpoint> standby, Audience audience) {
         List<List<Endpoint>> priorities = byZone(endpoints, audience.zone());
+        Map<Boolean, List<Endpoint>> inPart = priorities.remove(0).stream()
+                .collect(Collectors.partitioningBy(one -> one.part().equals(audience.part())));
+        priorities.addAll(0, List.of(inPart.getOrDefault(true, List.of()), inPart.getOrDefault(false, List.of())));
         ClusterLoadAssignment.Builder assignment = ClusterLoadAssignment.newBuilder();
         if (audience.wantsStandby() && !standby.isEmpty() && !endpoints.isEmpty()) {
             // Two sites can use the same private addresses, and gRPC rejects an address in two priorities.
@@ -137,7 +148,7 @@ final class Assignments {
     }
 
     /** Returns the endpoints that a client in the zone uses, with their shares as weights, and then the others. */
-    private static List<List<Endpoint>> byZone(List<Endpoint> endpoints, String zone) {
+    static List<List<Endpoint>> byZone(List<Endpoint> endpoints, String zone) {
         List<String> zones = endpoints.stream().map(Endpoint::zone).toList();
         long[] given = endpoints.stream().mapToLong(Endpoint::weight).toArray();
         long[] shares = TrafficShares.of(

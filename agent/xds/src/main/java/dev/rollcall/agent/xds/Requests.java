@@ -117,7 +117,8 @@ final class Requests {
      *
      * @throws RefusedException if its parameters are invalid
      */
-    static List<Target> candidates(String name) {
+    static List<Target> candidates(String resource) {
+        String name = Parts.targetOf(resource);
         try {
             return Target.candidates(
                     name.contains("=") ? name : PORT.matcher(name).replaceFirst(""));

@@ -8,8 +8,9 @@ import dev.rollcall.agent.xds.XdsProto.Empty;
 import dev.rollcall.agent.xds.XdsProto.HttpConnectionManager;
 import dev.rollcall.agent.xds.XdsProto.HttpProtocolOptions;
 import dev.rollcall.agent.xds.XdsProto.Listener;
+import java.util.Map;
 
-/** Encodes the resources of a name. Its listener routes all calls to its cluster, which gets its endpoints on the same stream. */
+/** Encodes the resources of a name. Its listener routes calls to its cluster or to its {@link Parts}, whose endpoints come on the same stream. */
 final class Resources {
     private static final int DISCOVERY_BY_EDS = 3;
     private static final String PROTOCOL_OPTIONS = "extensions.upstreams.http.v3.HttpProtocolOptions";
@@ -34,12 +35,25 @@ final class Resources {
         static final Traits NONE = new Traits(Protocol.HTTP, false);
     }
 
-    static Any listener(String name) {
+    static Any listener(String name, Map<String, Integer> parts) {
         HttpConnectionManager.Builder manager = HttpConnectionManager.newBuilder();
         var host = manager.getRouteConfigBuilder().addVirtualHostsBuilder().addDomains("*");
         HttpConnectionManager.Route.Builder route = host.addRoutesBuilder();
         route.getMatchBuilder().setPrefix("");
-        route.getRouteBuilder().setCluster(name);
+        if (parts.isEmpty()
+                || parts.keySet().stream()
+                        .anyMatch(part -> Parts.cluster(name, part).length() > Requests.MAX_NAME_LENGTH)) {
+            route.getRouteBuilder().setCluster(name);
+        } else {
+            var clusters = route.getRouteBuilder().getWeightedClustersBuilder();
+            parts.forEach((part, weight) -> clusters.addClustersBuilder()
+                    .setName(Parts.cluster(name, part))
+                    .getWeightBuilder()
+                    .setValue(weight));
+            clusters.getTotalWeightBuilder()
+                    .setValue(
+                            parts.values().stream().mapToInt(Integer::intValue).sum());
+        }
         Any router = extension("extensions.filters.http.router.v3.Router", ByteString.EMPTY);
         manager.addHttpFiltersBuilder().setName("router").setTypedConfig(router);
         Any api = extension(MANAGER, manager.build().toByteString());

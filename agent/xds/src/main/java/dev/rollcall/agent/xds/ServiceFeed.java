@@ -7,6 +7,7 @@ import dev.rollcall.agent.xds.Assignments.Endpoint;
 import dev.rollcall.agent.xds.Resources.Traits;
 import dev.rollcall.net.heap.ShrinkingSet;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
@@ -37,7 +38,7 @@ final class ServiceFeed {
     /** Lookups that end within this time change the list once. */
     private static final long LOOKUP_BATCH_MS = 5;
 
-    private static final int MAX_ENCODED_ZONES = 8;
+    private static final int MAX_ENCODED_ZONES = 16;
     private static final long NO_TIMER = -1;
 
     private final List<Target> candidates;
@@ -52,6 +53,7 @@ final class ServiceFeed {
     private @Nullable ServiceView standbyView;
     private @Nullable List<Endpoint> endpoints;
     private List<Endpoint> standby = List.of();
+    private Split split = Split.NONE;
     private String port = "";
     private Protocol protocol = Protocol.HTTP;
     private long timer = NO_TIMER;
@@ -112,6 +114,13 @@ final class ServiceFeed {
                 : encoded.computeIfAbsent(audience, key -> Assignments.encode(known, standby, audience));
     }
 
+    /** Returns {@link Parts#weights} for a client in a zone. */
+    Map<String, Integer> parts(String zone) {
+        return endpoints == null || split.isEmpty()
+                ? Map.of()
+                : Parts.weights(split, Assignments.byZone(endpoints, zone).get(0));
+    }
+
     private void hostsChanged() {
         if (!hostsChanged) {
             hostsChanged = true;
@@ -144,7 +153,12 @@ final class ServiceFeed {
         Protocol chosen = current.instances().isEmpty()
                 ? protocol
                 : new Protocol.Votes().add(current.instances(), port).winner();
-        if (!doubtful && (!next.equals(endpoints) || !nextStandby.equals(standby) || chosen != protocol)) {
+        if (!doubtful
+                && (!next.equals(endpoints)
+                        || !nextStandby.equals(standby)
+                        || chosen != protocol
+                        || !current.rules().split().equals(split))) {
+            split = current.rules().split();
             endpoints = next;
             standby = nextStandby;
             protocol = chosen;

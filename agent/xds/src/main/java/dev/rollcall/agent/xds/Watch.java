@@ -5,6 +5,7 @@ import dev.rollcall.agent.xds.Resources.Traits;
 import dev.rollcall.registry.model.Target;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -21,6 +22,9 @@ final class Watch {
 
     /** The traits of the last cluster that was sent by name. */
     Traits sentTraits = Traits.NONE;
+
+    /** The weights in the last listener that was sent. */
+    Map<String, Integer> sentParts = Map.of();
 
     /** Whether the stream has sent endpoints, so that an empty list is a change. */
     boolean hadEndpoints;
@@ -73,6 +77,10 @@ final class Watch {
     /** See {@link ServiceFeed#localities}. */
     ByteString localities(Assignments.Audience audience) {
         return feed == null ? ByteString.EMPTY : feed.localities(audience);
+    }
+
+    Map<String, Integer> parts(String zone) {
+        return feed == null ? Map.of() : feed.parts(zone);
     }
 
     void close() {

@@ -381,6 +381,9 @@ final class XdsStream implements CallListener {
     }
 
     private void changed(Watch watch) {
+        if (watch.types.contains(ResourceType.LISTENER) && !watch.parts(zone).equals(watch.sentParts)) {
+            unsentLists.add(ResourceType.LISTENER);
+        }
         if (watch.types.contains(ResourceType.ASSIGNMENT)) {
             unsentAssignments.add(watch);
         }
@@ -419,10 +422,15 @@ final class XdsStream implements CallListener {
                 : type == ResourceType.LISTENER || (readable != null && resumption != Resumption.LASTING);
         if (known) {
             unsentLists.remove(type);
-            Stream<Any> listeners = byName.stream().map(watch -> Resources.listener(watch.name));
+            Stream<Any> listeners = byName.stream().map(this::listener);
             respond(type, type == ResourceType.CLUSTER ? clusters(byName) : listeners.toList());
         }
         return known;
+    }
+
+    private Any listener(Watch watch) {
+        watch.sentParts = watch.parts(zone);
+        return Resources.listener(watch.name, watch.sentParts);
     }
 
     private List<Any> clusters(List<Watch> byName) {
@@ -454,7 +462,8 @@ final class XdsStream implements CallListener {
             Watch watch = unsent.next();
             unsent.remove();
             if (watch.types.contains(ResourceType.ASSIGNMENT) && watch.isKnown()) {
-                ByteString localities = watch.localities(new Assignments.Audience(zone, resilience != Resilience.OFF));
+                ByteString localities = watch.localities(
+                        new Assignments.Audience(zone, resilience != Resilience.OFF, Parts.partOf(watch.name)));
                 watch.hadEndpoints |= !localities.isEmpty();
                 if (watch.hadEndpoints || resumption != Resumption.LASTING) {
                     Any assignment = Resources.assignment(watch.name, localities);

@@ -47,6 +47,11 @@ final class Commit {
         present.put(stored.getKey(), TxnParts.modifiedAt(stored.getKey(), stored.getModRevision()));
     }
 
+    /** Requires that a key exists under a lease. */
+    void hasLease(ByteString storeKey, long lease) {
+        present.put(storeKey, TxnParts.hasLease(storeKey, lease));
+    }
+
     /** Requires that a key exists. */
     void exists(ByteString storeKey) {
         Compare.Builder created = TxnParts.createdAt(storeKey, 0).toBuilder().setResult(Compare.CompareResult.GREATER);

@@ -171,7 +171,7 @@ final class Evaluation {
         if (snapshot.key(op.key()).lock() == null) {
             commit.unwritten(KeyRange.key(StoreKeys.lockDelay(op.key())));
         }
-        commit.exists(StoreKeys.session(session.id()));
+        commit.hasLease(StoreKeys.session(session.id()), session.lease());
         return write(op, state, new KeyWrite.Acquire(session), "failed to lock key " + key + ", lock is already held");
     }
 

@@ -23,11 +23,13 @@ import dev.rollcall.agent.http.consul.common.ConsulResponse;
 import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.registry.table.Lookup;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -138,6 +140,11 @@ public final class KvRoutes {
     /** Stops renewing the sessions of this agent. They end soon after, unless the agent starts again. */
     public void close() {
         agentSessions.close();
+    }
+
+    /** See {@link AgentSessions#handOver}. */
+    public Future<Void> handOver(Duration time) {
+        return agentSessions.handOver(time);
     }
 
     /** Mounts all routes. */

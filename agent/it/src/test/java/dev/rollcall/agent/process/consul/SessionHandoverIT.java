@@ -1,0 +1,69 @@
+package dev.rollcall.agent.process.consul;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.process.AgentMonitor;
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.Callers;
+import dev.rollcall.agent.process.Callers.Who;
+import dev.rollcall.agent.process.SharedVoter;
+import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.registry.fixture.Await;
+import io.vertx.core.json.JsonObject;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A session without a TTL lasts as long as a handover, and has its usual lease afterwards. */
+class SessionHandoverIT {
+    private final Callers callers = new Callers(null);
+    private final int voter = SharedVoter.port();
+
+    @Test
+    void keepsItsLocks(@TempDir Path directory) {
+        int port = TestCluster.ports(1).get(0);
+        try (AgentProcess agent = new AgentProcess(
+                "c1",
+                directory,
+                List.of(
+                        "--name=holder",
+                        "--join=127.0.0.1:" + voter,
+                        "--data-dir=" + directory.resolve("data"),
+                        "--listen-client-urls=http://127.0.0.1:" + port))) {
+            agent.start();
+            new AgentMonitor(port).awaitReady();
+            String id = new JsonObject(send(port, "PUT /v1/session/create {\"Behavior\":\"delete\"}")).getString("ID");
+            assertEquals("true", send(port, "PUT /v1/kv/handed?acquire=" + id + " value"));
+            List<String> keys =
+                    List.of("sessions/" + id, "kv/handed", "kv-info/handed", "kv-lock/handed", "kv-lock-delay/handed");
+
+            callers.ok(port, "handover", "--for=10m", "--endpoints=127.0.0.1:" + port);
+            assertEquals(0, agent.terminate());
+            keys.forEach(key -> assertTrue(ttlOf(key) > 400, key));
+
+            agent.start();
+            Await.until(
+                    "the leases are short again",
+                    () -> keys.stream().map(this::ttlOf).toList().equals(List.of(30, 30, 30, 30, 45)));
+            assertTrue(send(voter, "GET /v1/kv/handed").contains(id));
+            assertEquals("value", send(voter, "GET /v1/kv/handed?raw"));
+            send(voter, "PUT /v1/session/destroy/" + id);
+            assertEquals("", send(voter, "GET /v1/kv/handed"));
+        }
+    }
+
+    private int ttlOf(String key) {
+        String lease = callers.etcd(Who.LOCAL, voter, "kv/range", "{'key':<consul/" + key + ">}")
+                .getJsonArray("kvs")
+                .getJsonObject(0)
+                .getString("lease");
+        return Integer.parseInt(callers.etcd(Who.LOCAL, voter, "lease/timetolive", "{'ID':'" + lease + "'}")
+                .getString("grantedTTL"));
+    }
+
+    private String send(int port, String request) {
+        return callers.send(Who.LOCAL, port, request).body().strip();
+    }
+}
