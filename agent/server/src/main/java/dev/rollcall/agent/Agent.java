@@ -39,6 +39,8 @@ import dev.rollcall.agent.reload.CertificateRefresh;
 import dev.rollcall.agent.reload.ReloadRoutes;
 import dev.rollcall.agent.reload.Reloader;
 import dev.rollcall.agent.runtime.IdleCheck;
+import dev.rollcall.agent.runtime.ListedProbe;
+import dev.rollcall.agent.runtime.NativeLibraries;
 import dev.rollcall.agent.runtime.PidFile;
 import dev.rollcall.agent.runtime.ShutdownSteps;
 import dev.rollcall.agent.runtime.ShutdownSteps.Step;
@@ -99,6 +101,7 @@ public final class Agent {
     private final ClientMemoryLimiter memory;
     private final ClientConnections connections;
     private final ReadinessGate gate = new ReadinessGate();
+    private final ListedProbe listed = new ListedProbe();
     private final Backoff readyChecks = new Backoff(4, 100, new Random());
     private final CountDownLatch removed = new CountDownLatch(1);
     private volatile Handler<HttpServerRequest> httpHandler;
@@ -163,12 +166,13 @@ public final class Agent {
 
     private void addPorts() {
         AgentConfig.Listen listen = config.listen();
-        Handler<HttpServerRequest> http = request -> httpHandler.handle(request);
+        Handler<HttpServerRequest> http = request -> listed.handle(request, httpHandler);
         Handler<HttpServerRequest> clients = listen.httpUrls().isEmpty() ? http : Agent::refuseHttp;
         ports.add(Flag.LISTEN_CLIENT_URLS, listen.clientUrls(), gate, clients);
         ports.addSockets(gate, clients);
         ports.add(Flag.LISTEN_CLIENT_HTTP_URLS, listen.httpUrls(), null, http);
-        ports.add(Flag.LISTEN_METRICS_URLS, listen.metricsUrls(), null, request -> probeHandler.handle(request));
+        ports.add(
+                Flag.LISTEN_METRICS_URLS, listen.metricsUrls(), null, request -> listed.handle(request, probeHandler));
     }
 
     /** The hosts of all flags that decide where a port listens. */
@@ -239,6 +243,7 @@ public final class Agent {
         HostResolver.shortenJvmCache();
         log.info("rollcall {}, commit {}", Version.ROLLCALL, Version.COMMIT);
         config.log().warnings().forEach(log::warn);
+        NativeLibraries.problem().ifPresent(log::warn);
         // By default SIGHUP stops a JVM. A signal during the start takes effect after it.
         CompletableFuture<Reloader> reloader = new CompletableFuture<>();
         if (!Signals.handle("HUP", () -> reloader.join().reloadForSignal(System.getenv("RUNTIME_DIRECTORY")))) {
@@ -345,6 +350,7 @@ public final class Agent {
         Backend guarded = discovery.guard(role.backend());
         gate.open(EtcdGrpcService.of(guarded, maxBytes, config.listen().reflection(), calls, discovery::addServices));
         discovery.start();
+        listed.start(discovery.registry().services());
         pidFile().ifPresent(file -> drainOnSignal(discovery, file));
         reloader.start(discovery::reconfigure);
         role.followAddress(discovery::addressChanged);

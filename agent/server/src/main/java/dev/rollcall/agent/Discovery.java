@@ -149,6 +149,7 @@ final class Discovery {
                 : new EtcdKeyValue(new EtcdClient(vertx, ofLookups), role::dataAgeMs, role::spreadMs);
         this.registry = registry(vertx, config, store, lookups);
         ofAgent.authentication().listen(enabled -> registry.services().setAgentUser(enabled ? ofAgent.name() : ""));
+        registry.services().setNote(settings.statusNote());
         EndpointTable table = registry.table();
         limitTable(table, config, role);
         this.savedLists = config.identity().role() == ConfiguredRole.VOTER
@@ -375,7 +376,8 @@ final class Discovery {
         Future<?> announced = restarts || !requests.isEmpty() ? handover.announceRestart() : Future.succeededFuture();
 
         return announced
-                .transform(done -> Future.join(operations.stop(), registry.stop()))
+                .transform(done -> Future.join(
+                        handover.remaining().compose(consulKeys::handOver), operations.stop(), registry.stop()))
                 .transform(done -> savedLists == null ? Future.succeededFuture() : savedLists.stop());
     }
 

@@ -10,6 +10,7 @@ import dev.rollcall.agent.config.LogLevel;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.config.flags.FlagHelp;
 import dev.rollcall.agent.log.Logging;
+import dev.rollcall.agent.runtime.NativeLibraries;
 import dev.rollcall.agent.runtime.UndecodedText;
 import dev.rollcall.net.text.PlainText;
 import java.io.PrintStream;
@@ -116,6 +117,7 @@ public final class Main {
             }
             // Another flag; parsed by the loader.
         }
+        NativeLibraries.chooseDirectory();
         // The JDK reads it when the certificates are loaded.
         System.setProperty(NO_RENEGOTIATION, System.getProperty(NO_RENEGOTIATION, "true"));
         AgentConfig config;
@@ -134,6 +136,9 @@ public final class Main {
     }
 
     private int commands(List<String> args) {
+        if (args.get(0).equals("run")) {
+            NativeLibraries.chooseDirectory();
+        }
         if (SnapshotFiles.handles(args)) {
             return SnapshotFiles.run(args, out, err);
         }

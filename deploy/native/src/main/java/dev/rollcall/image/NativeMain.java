@@ -4,6 +4,7 @@ import dev.rollcall.agent.Main;
 import dev.rollcall.agent.base.Signals;
 import dev.rollcall.agent.http.DiagnosticsRoutes;
 import dev.rollcall.image.Invocation.Role;
+import dev.rollcall.net.platform.SystemAuthorities;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.net.text.TextFile;
 import java.io.IOException;
@@ -21,6 +22,13 @@ public final class NativeMain {
 
     /** A template can follow this many services. */
     private static final long FILES_OF_TEMPLATE = 1_000;
+
+    /** Those of Debian, Red Hat, SUSE and Alpine. */
+    private static final List<String> CA_BUNDLES = List.of(
+            "/etc/ssl/certs/ca-certificates.crt",
+            "/etc/pki/tls/certs/ca-bundle.crt",
+            "/etc/ssl/ca-bundle.pem",
+            "/etc/ssl/cert.pem");
 
     private NativeMain() {}
 
@@ -74,6 +82,12 @@ public final class NativeMain {
             report(JavaOptions.VARIABLE + ": the native executable ignores " + String.join(" ", options.unsupported()));
         }
         configureLibraries();
+        if (!options.properties().containsKey("javax.net.ssl.trustStore")) {
+            CA_BUNDLES.stream()
+                    .filter(file -> Files.isReadable(Path.of(file)))
+                    .findFirst()
+                    .ifPresent(file -> System.setProperty(SystemAuthorities.BUNDLE, file));
+        }
         options.properties().forEach(System::setProperty);
         RuntimeOptions.set("PrintGC", options.logsCollections());
         Role role = invocation.role();

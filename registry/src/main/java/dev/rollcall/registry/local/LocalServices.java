@@ -1,6 +1,7 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.net.store.RetryQueue;
+import dev.rollcall.net.text.PlainText;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.check.Probes;
@@ -60,6 +61,7 @@ public final class LocalServices {
 
     private final Registration.Shared shared;
     private final Registrations registrations;
+    private volatile String note = "";
     private final LocalNode node;
     private final Handover handover;
     private final Namesakes namesakes;
@@ -333,6 +335,10 @@ public final class LocalServices {
     }
 
     private final class Owner implements Registration.Owner {
+        @Override
+        public String note() {
+            return note;
+        }
 
         @Override
         public void overrule(Instance latest, boolean written) {
@@ -507,7 +513,19 @@ public final class LocalServices {
     }
 
     private Future<Void> save() {
-        return file.map(SavedServicesFile::save).orElseGet(Future::succeededFuture);
+        return saveOrWarn(false);
+    }
+
+    /** Returns why a restart would lose the last changes; empty if they are saved. */
+    @API(status = API.Status.INTERNAL)
+    public Optional<String> saveProblem() {
+        return file.flatMap(SavedServicesFile::problem);
+    }
+
+    /** Sets the reason that configured instances show while they pass. */
+    @API(status = API.Status.INTERNAL)
+    public void setNote(String text) {
+        note = PlainText.escape(text);
     }
 
     private Future<Void> saveAll() {

@@ -2,7 +2,7 @@ package dev.rollcall.registry.local;
 
 import java.nio.file.Path;
 
-/** Thrown if a change of the local services is in effect, but would be lost when the agent restarts. */
+/** Says that a change of the local services is in effect, but would be lost when the agent restarts. */
 public final class NotSavedException extends RuntimeException {
     NotSavedException(Path file, Throwable cause) {
         super(

@@ -88,6 +88,11 @@ final class Registration {
 
     /** Is told what the registrations of an agent cannot handle themselves. */
     interface Owner {
+        /** See {@link LocalServices#setNote}. */
+        default String note() {
+            return "";
+        }
+
         /** A check has reached its limit, see {@link CheckDefinition#deregisterAfter}. */
         void criticalTooLong(Registration registration);
 
@@ -483,6 +488,9 @@ final class Registration {
         Status status = node.worst(checks.status());
         if (status != checks.status()) {
             return PlainText.escape(node.state().reason(status));
+        }
+        if (status == Status.PASSING && isConfigured()) {
+            return shared.owner().note();
         }
         return withOutput ? checks.reason() : checks.reasonWithoutOutput();
     }

@@ -23,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
@@ -71,7 +72,10 @@ final class SavedServicesFile {
 
     private long savedChanges;
     private boolean saving;
-    private boolean failureLogged;
+
+    /** Why the last save has failed; null after a success. */
+    private volatile @Nullable String problem;
+
     private long retryTimer = -1;
     /** Whether another agent had the lock at the last attempt. A repeated save would replace its file when it restarts. */
     private volatile boolean lockedByOther;
@@ -199,21 +203,25 @@ final class SavedServicesFile {
         }
     }
 
-    /** Like {@link #save}, but logs a failure: drains and reports also work without a writable data directory. */
+    /** Like {@link #save}, but only logs a failure, because the change is in effect. */
     Future<Void> saveOrWarn() {
-        return save().onSuccess(ignored -> failureLogged = false).otherwise(cause -> {
-            if (!failureLogged) {
-                failureLogged = true;
+        return save().onSuccess(ignored -> problem = null).otherwise(cause -> {
+            if (problem == null) {
                 LOG.warn(
-                        "until a save succeeds, a restart of the agent loses drains and the statuses of TTL checks: {}",
+                        "until a save succeeds, a restart of the agent loses registrations, drains and the statuses of TTL checks: {}",
                         cause.getMessage());
             }
+            problem = String.valueOf(cause.getMessage());
             return null;
         });
     }
 
+    Optional<String> problem() {
+        return Optional.ofNullable(problem);
+    }
+
     /** Completes when all changes so far are on disk; at once if they already are. */
-    Future<Void> save() {
+    private Future<Void> save() {
         if (savedChanges == changes) {
             return Future.succeededFuture();
         }

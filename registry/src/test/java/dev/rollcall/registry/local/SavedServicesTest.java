@@ -111,9 +111,8 @@ class SavedServicesTest {
         Await.value(start(1, file, false).services().register(WEB, false));
         Registry other = start(2, file, false);
         assertEquals(List.of(), Await.value(other.services().list()));
-        Throwable failure = Await.failure(other.services().register(WEB, false));
-        assertInstanceOf(NotSavedException.class, failure);
-        assertTrue(String.valueOf(failure.getMessage()).contains("another agent uses this directory"));
+        Await.value(other.services().register(WEB, false));
+        assertTrue(other.services().saveProblem().orElseThrow().contains("another agent uses this directory"));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.tls;
 
+import dev.rollcall.net.platform.SystemAuthorities;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
@@ -67,16 +68,18 @@ record Trust(X509ExtendedTrustManager authorities, Set<BigInteger> revoked, Inst
 
     private static X509ExtendedTrustManager manager(@Nullable List<X509Certificate> authorities) throws IOException {
         try {
-            KeyStore store = null;
-            if (authorities != null) {
-                store = KeyStore.getInstance(KeyStore.getDefaultType());
+            TrustManagerFactory factory;
+            if (authorities == null) {
+                factory = SystemAuthorities.load(LOG::warn);
+            } else {
+                KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
                 store.load(null, null);
                 for (X509Certificate authority : authorities) {
                     store.setCertificateEntry("ca-" + store.size(), authority);
                 }
+                factory = TrustManagerFactory.getInstance("PKIX");
+                factory.init(store);
             }
-            TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-            factory.init(store);
             for (TrustManager manager : factory.getTrustManagers()) {
                 if (manager instanceof X509ExtendedTrustManager extended) {
                     return extended;

@@ -2,7 +2,6 @@ package dev.rollcall.agent.catalog;
 
 import dev.rollcall.agent.catalog.filter.FilterException;
 import dev.rollcall.agent.http.body.RejectedException;
-import dev.rollcall.registry.local.NotSavedException;
 import dev.rollcall.registry.local.RegistrationRefusedException;
 import dev.rollcall.registry.local.RequestFailedException;
 import dev.rollcall.registry.local.UnknownServiceException;
@@ -41,9 +40,7 @@ public final class DiscoveryErrors {
         if (cause instanceof RegistrationRefusedException refused) {
             return refused.isDenied() ? 403 : 503;
         }
-        if (cause instanceof NotSavedException) {
-            return 500;
-        }
+
         if (cause instanceof CatalogException
                 || cause instanceof Targets.LimitException
                 || cause instanceof Lookup.NotLoadedException) {

@@ -87,6 +87,11 @@ public final class Registrar {
         return finder;
     }
 
+    /** See {@link LocalServices#saveProblem}. */
+    public Optional<String> saveProblem() {
+        return services.saveProblem();
+    }
+
     public CheckRegistrar checks() {
         return checks;
     }

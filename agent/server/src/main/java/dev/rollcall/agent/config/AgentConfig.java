@@ -200,6 +200,7 @@ public record AgentConfig(
             ServiceSource source,
             Duration drainDelay,
             @Nullable Path pidFile,
+            String statusNote,
             boolean catalog,
             String datacenter,
             String zone,

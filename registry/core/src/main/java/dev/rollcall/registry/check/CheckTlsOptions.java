@@ -1,5 +1,6 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.net.platform.SystemAuthorities;
 import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.model.CheckTls;
 import io.vertx.core.Future;
@@ -7,8 +8,13 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.PemTrustOptions;
+import io.vertx.core.net.TrustOptions;
 import java.io.IOException;
+import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
+import java.util.function.Function;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +39,27 @@ final class CheckTlsOptions {
         this.options = new ClientSSLOptions()
                 .setTrustAll(!tls.verify())
                 .setHostnameVerificationAlgorithm(tls.verify() ? "HTTPS" : "");
+        if (tls.verify() && SystemAuthorities.hasPemFiles()) {
+            options.setTrustOptions(new SystemTrust());
+        }
+    }
+
+    /** All are equal, so the checks share one TLS context. Vert.x creates that on a worker thread. */
+    private record SystemTrust() implements TrustOptions {
+        @Override
+        public TrustOptions copy() {
+            return this;
+        }
+
+        @Override
+        public TrustManagerFactory getTrustManagerFactory(Vertx vertx) throws GeneralSecurityException, IOException {
+            return SystemAuthorities.load(LOG::warn);
+        }
+
+        @Override
+        public @Nullable Function<String, TrustManager[]> trustManagerMapper(Vertx vertx) {
+            return null;
+        }
     }
 
     /** Returns the TLS options for the next probe. Fails only if the CA file has never been valid. */

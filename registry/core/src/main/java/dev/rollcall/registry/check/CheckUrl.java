@@ -29,10 +29,16 @@ record CheckUrl(
     private static final Pattern STRAY_PERCENT = Pattern.compile("%(?!\\p{XDigit}{2})");
     private static final Pattern ILLEGAL = Pattern.compile("[^\\w.~!$&'()*+,;=:@/?%-]|" + STRAY_PERCENT.pattern());
 
-    /** Parses the URL of a check. Its path and query are sent as they are written. */
+    /** Parses the URL of a check. As in Go, and so in Consul and the kubelet, the path is encoded and the query is sent as it is written. */
     static CheckUrl of(String url) {
         Matcher parts = parts(url);
-        return absolute(parts.group(1), parts, parts.group(4));
+        String path = parts.group(4).split("\\?", 2)[0];
+        // Go keeps square brackets unless it encodes another character.
+        boolean legal = !ILLEGAL.matcher(path.replaceAll("[\\[\\]]", "")).find();
+        return absolute(
+                parts.group(1),
+                parts,
+                (legal ? path : encode(path, UTF_8)) + parts.group(4).substring(path.length()));
     }
 
     /**

@@ -25,6 +25,8 @@ final class HealthCheck {
     /** A check that has not passed within this time is critical. */
     private static final long MAX_STARTING_MS = 60_000;
 
+    private static final long STARTING_INTERVAL_MS = 1_000;
+
     private static final String NO_REPORT = "no report yet";
     private static final String CRASHED = "the process has ended: its connection closed and its port refuses";
 
@@ -78,7 +80,13 @@ final class HealthCheck {
         }
         return check.action() instanceof CheckAction.Ttl reports
                 ? new ReportTimer(loop, reports.ttl(), this::expired)
-                : new ProbeSchedule(loop, probes.of(check), check.interval().toMillis(), this::handleResult);
+                : new ProbeSchedule(loop, probes.of(check), this::intervalMs, this::handleResult);
+    }
+
+    /** A service that is starting gets traffic as soon as it is ready. Commands keep their interval, because they can be expensive. */
+    private long intervalMs() {
+        boolean quick = status() == Status.STARTING && !resumed && definition.type() != CheckAction.Type.COMMAND;
+        return Math.min(definition.interval().toMillis(), quick ? STARTING_INTERVAL_MS : Long.MAX_VALUE);
     }
 
     void start() {

@@ -75,6 +75,10 @@ record HttpProbe(
         }
         if (ownHost) {
             headers.putAll(check.headers());
+            // As for the kubelet, an empty value removes a default header.
+            headers.remove("Accept", List.of(""));
+            headers.remove("User-Agent", List.of(""));
+            headers.replace("Host", List.of(""), List.of(url.authority().toString()));
         }
         // Otherwise a check of an agent's own port would have the permissions of that agent.
         headers.put("X-Rollcall-Check", List.of("1"));

@@ -4,6 +4,7 @@ import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * Runs a probe periodically. The first one starts after a random delay of up to a tenth of the interval, at most 2 s. Each following
@@ -14,12 +15,12 @@ final class ProbeSchedule implements ResultSource {
 
     private final EventLoopExecutor loop;
     private final Probe probe;
-    private final long intervalMs;
+    private final LongSupplier intervalMs;
     private final Consumer<CheckResult> onResult;
     private long timer = -1;
     private boolean stopped;
 
-    ProbeSchedule(EventLoopExecutor loop, Probe probe, long intervalMs, Consumer<CheckResult> onResult) {
+    ProbeSchedule(EventLoopExecutor loop, Probe probe, LongSupplier intervalMs, Consumer<CheckResult> onResult) {
         this.loop = loop;
         this.probe = probe;
         this.intervalMs = intervalMs;
@@ -28,7 +29,7 @@ final class ProbeSchedule implements ResultSource {
 
     @Override
     public void start() {
-        long spreadMs = Math.max(1, Math.min(intervalMs / 10, MAX_FIRST_DELAY_MS));
+        long spreadMs = Math.max(1, Math.min(intervalMs.getAsLong() / 10, MAX_FIRST_DELAY_MS));
         timer = loop.after(loop.random().nextLong(spreadMs), this::runProbe);
     }
 
@@ -47,8 +48,12 @@ final class ProbeSchedule implements ResultSource {
         probe.run().otherwise(ProbeSchedule::failedProbe).onSuccess(result -> {
             if (!stopped) {
                 long elapsedMs = TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - startNanos);
-                timer = loop.after(intervalMs - elapsedMs, this::runProbe);
-                onResult.accept(result);
+                try {
+                    onResult.accept(result);
+                } finally {
+                    // The result can change the interval, or stop the check.
+                    timer = stopped ? timer : loop.after(intervalMs.getAsLong() - elapsedMs, this::runProbe);
+                }
             }
         });
     }

@@ -209,4 +209,25 @@ class HttpProbeTest {
                 followRedirects,
                 null);
     }
+
+    @Test
+    void encodesThePathAndDropsEmptyDefaultHeadersAsTheKubeletDoes() {
+        String address = serve(request -> request.startsWith("GET /sant%C3%A9?a=| ")
+                        && !request.contains("Accept")
+                        && !request.contains("User-Agent")
+                ? OK
+                : "HTTP/1.1 400 Bad\r\n\r\n");
+        Map<String, List<String>> headers = Map.of("accept", List.of(""), "User-Agent", List.of(""));
+        assertEquals(
+                "HTTP 200 OK",
+                run(new CheckAction.Http(
+                                "http://" + address + "/santé?a=|",
+                                "GET",
+                                headers,
+                                "",
+                                StatusCodes.SUCCESS,
+                                false,
+                                null))
+                        .output());
+    }
 }

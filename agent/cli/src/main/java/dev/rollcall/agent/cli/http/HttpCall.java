@@ -2,6 +2,7 @@ package dev.rollcall.agent.cli.http;
 
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.net.platform.SystemAuthorities;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -17,12 +18,14 @@ import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -50,9 +53,31 @@ public final class HttpCall {
             SSLSocketFactory trusting = tls == null ? null : tls.clientContext().getSocketFactory();
             this.sockets = serverName == null
                     ? trusting
-                    : new ServerNameSockets(
-                            trusting == null ? HttpsURLConnection.getDefaultSSLSocketFactory() : trusting, serverName);
+                    : new ServerNameSockets(trusting == null ? DefaultSockets.FACTORY : trusting, serverName);
             this.headers = Map.copyOf(headers);
+        }
+    }
+
+    /** Reads the authorities only when a command uses TLS. */
+    private static final class DefaultSockets {
+        static final SSLSocketFactory FACTORY = create();
+
+        private static SSLSocketFactory create() {
+            // Only the default of the JVM has the client certificate of its key store.
+            if (!SystemAuthorities.hasPemFiles() || System.getProperty("javax.net.ssl.keyStore") != null) {
+                return HttpsURLConnection.getDefaultSSLSocketFactory();
+            }
+            try {
+                SSLContext context = SSLContext.getInstance("TLS");
+                context.init(
+                        null,
+                        SystemAuthorities.load(warning -> System.err.println("rollcall: " + warning))
+                                .getTrustManagers(),
+                        null);
+                return context.getSocketFactory();
+            } catch (GeneralSecurityException | IOException e) {
+                throw new IllegalStateException("cannot read the trusted authorities", e);
+            }
         }
     }
 
@@ -61,8 +86,8 @@ public final class HttpCall {
         // java.net.http rejects host names that java.net.URI cannot parse, e.g. my_app_1.
         URL url = new URL(endpoint.tls() ? "https" : "http", endpoint.host(), endpoint.port(), path);
         connection = (HttpURLConnection) url.openConnection(Proxy.NO_PROXY);
-        if (client.sockets != null && connection instanceof HttpsURLConnection secure) {
-            secure.setSSLSocketFactory(client.sockets);
+        if (connection instanceof HttpsURLConnection secure) {
+            secure.setSSLSocketFactory(client.sockets == null ? DefaultSockets.FACTORY : client.sockets);
         }
         connection.setReadTimeout((int) timeout.toMillis());
         connection.setInstanceFollowRedirects(false);

@@ -21,6 +21,7 @@ import dev.rollcall.net.text.Labels;
 import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.table.Protection;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -184,8 +185,9 @@ public final class ConfigLoader {
                 source,
                 settings.duration(Flag.DRAIN_DELAY, Duration.ofSeconds(3)),
                 settings.has(Flag.PID_FILE) ? settings.value(Flag.PID_FILE, Path.of(""), Path::of) : null,
+                settings.value(Flag.STATUS_NOTE, "", text -> text),
                 settings.bool(Flag.CATALOG, true),
-                settings.value(Flag.DATACENTER, "", ConfigLoader::datacenter),
+                settings.value(Flag.DATACENTER, "", this::datacenter),
                 zone,
                 settings.value(Flag.PROTECTION, Protection.ON, DiscoveryFlags::protection),
                 settings.bool(Flag.ENABLE_SCRIPT_CHECKS, false),
@@ -231,10 +233,14 @@ public final class ConfigLoader {
         return Set.copyOf(names.stream().map(Labels::of).toList());
     }
 
-    /** Consul clients use the name in DNS names, so the same characters are valid. */
-    private static String datacenter(String text) throws ConfigException {
-        if (!text.matches("[a-z0-9_-]{1,63}")) {
+    private String datacenter(String text) throws ConfigException {
+        if (!SiteDirectory.isName(text)) {
             throw new ConfigException("'" + text + "' is not valid: use 1 to 63 of a-z, 0-9, '-' and '_'");
+        }
+        try {
+            SiteDirectory.requireName(text);
+        } catch (InvalidServiceException reserved) {
+            warnings.add("--datacenter: no other site can link to this one, because " + reserved.getMessage());
         }
         return text;
     }

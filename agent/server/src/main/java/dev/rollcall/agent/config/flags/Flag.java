@@ -543,6 +543,7 @@ public enum Flag {
             "3s",
             "Time to wait after draining an instance, so that clients stop using it before it stops.",
             Trait.OURS),
+    STATUS_NOTE(Section.SERVICE, "TEXT", "", "Reason that the configured instances show while they pass.", Trait.OURS),
     PID_FILE(
             Section.SERVICE,
             "FILE",
