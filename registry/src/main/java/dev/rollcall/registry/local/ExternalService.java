@@ -59,6 +59,9 @@ public record ExternalService(
     private static final int MAX_CHARACTERS = 32 << 10;
     private static final int MAX_CHECKS = 8;
 
+    /** Marks a URL whose parameters any reader may see. A fragment passes through every API, and is not sent by the check. */
+    private static final String NO_SECRET = "#public";
+
     /** One agent runs the checks of all teams. */
     private static final Duration MIN_INTERVAL = Duration.ofMillis(100);
 
@@ -126,10 +129,11 @@ public record ExternalService(
         } else if (tls != null && tls.caFile() != null) {
             problem = "cannot have a CA file, because any voter may run it";
         } else if (action instanceof CheckAction.Http http
-                && (!http.url().equals(http.publicTarget())
+                && (!http.url().equals(http.url().endsWith(NO_SECRET) ? http.target() : http.publicTarget())
                         || http.headers().keySet().stream().anyMatch(SECRET_HEADER.asPredicate()))) {
             problem =
-                    "is kept in the store, so it cannot have credentials or parameters in its URL, or credentials in a header";
+                    "is kept in the store, so it cannot have credentials or parameters in its URL, or credentials in a header"
+                            + " (end the URL with " + NO_SECRET + " if its parameters are no secret)";
         } else if (check.interval().compareTo(MIN_INTERVAL) < 0) {
             problem = "needs an interval of at least " + MIN_INTERVAL.toMillis() + "ms";
         }

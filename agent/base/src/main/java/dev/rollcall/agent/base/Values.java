@@ -4,16 +4,32 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /** Parses the values of flags and files. Error messages name the expected format. */
 public final class Values {
+    /** Separates the items of a list, with the blanks that people type. */
+    public static final String COMMA = "\\s*,\\s*";
+
+    /** Several plain words, several pairs, or several URLs. A comma in the value of a single pair is common in Traefik's tags. */
+    private static final Pattern LIKE_A_LIST = Pattern.compile("^[^=:]*,|^[^:]*,\\s*[\\w.-]+=|,\\s*\\w+://");
+
     /** Templates such as Helm's write large numbers with an exponent, and exports write 8080.0. */
     private static final Pattern FLOATING = Pattern.compile("\\d(\\.\\d{1,20})?[eE]\\+?\\d{1,2}|\\d{1,20}\\.0");
 
     private Values() {}
+
+    /** Warns if a value of a repeated flag looks like a list. Such values can contain commas, and secrets. */
+    public static void warnOfLists(String flag, Collection<String> values, Consumer<String> warnings) {
+        if (values.stream().anyMatch(LIKE_A_LIST.asPredicate())) {
+            warnings.accept(
+                    flag + ": a comma is part of the value, and separates nothing: repeat " + flag + " for each value");
+        }
+    }
 
     /** Parses an integer from {@code min} to {@code max}. */
     public static long number(String text, long min, long max) throws ConfigException {

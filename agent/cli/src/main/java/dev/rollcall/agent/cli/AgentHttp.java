@@ -70,6 +70,15 @@ final class AgentHttp implements AgentApi {
         return send("GET", path, "", field, READ_TIMEOUT);
     }
 
+    /** Returns a response that only serves a warning; an empty object if the request fails. */
+    JsonReader getOrEmpty(String path) {
+        try {
+            return get(path, null);
+        } catch (CommandException e) {
+            return new JsonReader(new JsonObject());
+        }
+    }
+
     /** Returns the objects of the list in a field. */
     List<JsonReader> list(String path, String field) {
         return get(path, field).children(field);

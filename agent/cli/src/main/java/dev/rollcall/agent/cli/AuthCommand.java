@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.cli.migrate.AuthChanges;
 import dev.rollcall.agent.client.KeyRange;
@@ -168,7 +169,12 @@ final class AuthCommand {
     static final class GrantService extends Change implements Runnable {
         private static final Pattern AGENT_RECORDS = Pattern.compile("rollcall/agents/((?:[\\w.-]|%40)+)/");
 
-        @Parameters(paramLabel = "SERVICE", arity = "1..*", description = "names, or prefixes that end with *")
+        @Parameters(
+                paramLabel = "SERVICE",
+                arity = "1..*",
+                split = Values.COMMA,
+                splitSynopsisLabel = ",",
+                description = "names, or prefixes that end with *")
         private List<String> services = new ArrayList<>();
 
         @Option(
@@ -264,7 +270,11 @@ final class AuthCommand {
             },
             footer = {"", "Example: rollcall auth grant-sync orders 'team-a-*'"})
     static final class GrantSync extends Change implements Runnable {
-        @Parameters(paramLabel = "SERVICE", description = "names, prefixes that end with *, or * for all")
+        @Parameters(
+                paramLabel = "SERVICE",
+                split = Values.COMMA,
+                splitSynopsisLabel = ",",
+                description = "names, prefixes that end with *, or * for all")
         private List<String> services = new ArrayList<>();
 
         @Option(names = "--cluster", paramLabel = "NAME", description = "that of the sync (default: ${DEFAULT-VALUE})")

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.tls.CertificateAuthority.Use;
 import dev.rollcall.agent.tls.CertificateAuthority.Validity;
 import dev.rollcall.agent.tls.CertificateDirectory;
@@ -42,7 +43,8 @@ final class CertsCommand {
         @Option(
                 names = "--hosts",
                 paramLabel = "HOST,..",
-                split = ",",
+                split = Values.COMMA,
+                splitSynopsisLabel = ",",
                 hideParamSyntax = true,
                 required = true,
                 description = "names and IP addresses of the members, as clients and other members use them")
@@ -51,7 +53,8 @@ final class CertsCommand {
         @Option(
                 names = "--agent-hosts",
                 paramLabel = "HOST,..",
-                split = ",",
+                split = Values.COMMA,
+                splitSynopsisLabel = ",",
                 hideParamSyntax = true,
                 description = "names and IP addresses at which other hosts call client agents (default: none)")
         private List<String> agentHosts = new ArrayList<>();
@@ -59,7 +62,8 @@ final class CertsCommand {
         @Option(
                 names = "--users",
                 paramLabel = "NAME,..",
-                split = ",",
+                split = Values.COMMA,
+                splitSynopsisLabel = ",",
                 hideParamSyntax = true,
                 description = "common names of the client certificates (default: ${DEFAULT-VALUE})")
         private List<String> users = List.of("root");

@@ -4,6 +4,7 @@ import dev.rollcall.agent.base.CommandHelp;
 import dev.rollcall.agent.base.CommandJars;
 import dev.rollcall.agent.base.CommandRunner;
 import dev.rollcall.agent.base.GoDuration;
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.cli.help.CommandTree;
 import dev.rollcall.agent.cli.help.CompletionCommand;
 import dev.rollcall.agent.cli.help.Overview;
@@ -166,6 +167,7 @@ public final class Commands implements CommandRunner {
                 .setInterpolateVariables(false)
                 .setExecutionStrategy(parsed -> {
                     refuseFileAsService(parsed);
+                    warnOfLists(parsed, errors);
                     commands.setInterpolateVariables(true);
                     return new CommandLine.RunLast().execute(parsed);
                 })
@@ -218,6 +220,19 @@ public final class Commands implements CommandRunner {
             throw new CommandLine.TypeConversionException("'" + text + "' is not a time such as 500ms, 10s or 2m");
         }
         return time;
+    }
+
+    private static void warnOfLists(CommandLine.ParseResult parsed, PrintWriter errors) {
+        for (CommandLine command : parsed.asCommandLineList()) {
+            for (OptionSpec option : command.getParseResult().matchedOptionsSet()) {
+                if (option.isMultiValue() && option.splitRegex().isEmpty()) {
+                    Values.warnOfLists(
+                            option.longestName(),
+                            option.originalStringValues(),
+                            warning -> errors.println("rollcall: " + warning));
+                }
+            }
+        }
     }
 
     /** No name of a service begins with {@code @}, so such an argument can only be a file. */

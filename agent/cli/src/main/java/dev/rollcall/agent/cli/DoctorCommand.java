@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.CheckOutcome;
@@ -67,7 +68,8 @@ final class DoctorCommand extends RemoteCommand implements Callable<Integer> {
     @Option(
             names = "--if-lost",
             paramLabel = "ZONE",
-            split = ",",
+            split = Values.COMMA,
+            splitSynopsisLabel = ",",
             description = "tells instead what the loss of these zones would do. Exit code 0 if the quorum is certain"
                     + " to survive, and each service to keep endpoints or to fail over")
     private @Nullable List<String> lostZones;
@@ -75,7 +77,8 @@ final class DoctorCommand extends RemoteCommand implements Callable<Integer> {
     @Option(
             names = "--voter-zone",
             paramLabel = "NAME=ZONE",
-            split = ",",
+            split = Values.COMMA,
+            splitSynopsisLabel = ",",
             description = "with --if-lost: assumes this zone for a voter or a member of etcd, whatever its --zone is")
     private Map<String, String> voterZones = new LinkedHashMap<>();
 

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.base.Values;
+import dev.rollcall.agent.cli.doctor.RuleChecks;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonObject;
@@ -27,7 +29,12 @@ final class FailoverCommand extends RemoteCommand implements Runnable {
     @Option(names = "--default", description = "in place of SERVICE: all services without a rule of their own")
     private boolean ofAll;
 
-    @Option(names = "--to", split = ",", paramLabel = "SITE", description = "sites in the order of preference")
+    @Option(
+            names = "--to",
+            split = Values.COMMA,
+            splitSynopsisLabel = ",",
+            paramLabel = "SITE",
+            description = "sites in the order of preference")
     private List<String> sites = new ArrayList<>();
 
     @Option(names = "--below", paramLabel = "N", description = "adds sites below so many endpoints (default: 1)")
@@ -36,7 +43,12 @@ final class FailoverCommand extends RemoteCommand implements Runnable {
     @Option(names = "--return-after", paramLabel = "TIME", description = "delay until a site leaves (default: 30s)")
     private Duration delay = Failover.OFF.returnAfter();
 
-    @Option(names = "--tags", split = ",", paramLabel = "TAG", description = "subsets that fail over too")
+    @Option(
+            names = "--tags",
+            split = Values.COMMA,
+            splitSynopsisLabel = ",",
+            paramLabel = "TAG",
+            description = "subsets that fail over too")
     private List<String> tags = new ArrayList<>();
 
     @Option(names = "--off", description = "exempts the service from the default rule")
@@ -77,6 +89,15 @@ final class FailoverCommand extends RemoteCommand implements Runnable {
             rules.add(0, new JsonReader(JsonObject.of("failover", result.object("defaultFailover"))));
         }
         printResult(result.source(), table(rules));
+        out().flush();
+        List<JsonReader> active = rules.stream()
+                .filter(one -> !one.child("failover").texts("to").isEmpty())
+                .toList();
+        active.forEach(one -> RuleChecks.ofFailover(one, http::getOrEmpty).forEach(this::report));
+        if (!active.isEmpty()) {
+            RuleChecks.ofOldAgents(http.getOrEmpty("/v1/agents").children("agents"))
+                    .forEach(this::report);
+        }
         boolean unused = result.number("localEndpoints") == 0
                 && result.texts("failedOverTo").isEmpty();
         if (service != null && !sites.isEmpty() && unused) {

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.net.HostAddress;
@@ -69,7 +70,8 @@ final class MemberCommand {
                 names = "--peer-urls",
                 paramLabel = "URL,..",
                 required = true,
-                split = ",",
+                split = Values.COMMA,
+                splitSynopsisLabel = ",",
                 hideParamSyntax = true,
                 description = "peer URLs of the new member")
         private List<String> peerUrls = List.of();
@@ -160,7 +162,8 @@ final class MemberCommand {
                 names = "--peer-urls",
                 paramLabel = "URL,..",
                 required = true,
-                split = ",",
+                split = Values.COMMA,
+                splitSynopsisLabel = ",",
                 hideParamSyntax = true,
                 description = "new peer URLs")
         private List<String> peerUrls = List.of();

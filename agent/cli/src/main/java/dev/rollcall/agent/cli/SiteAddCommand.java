@@ -1,12 +1,17 @@
 package dev.rollcall.agent.cli;
 
+import com.google.protobuf.ByteString;
 import dev.rollcall.agent.base.Interruption;
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.cli.http.LinkProblems;
 import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.LinkState;
+import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
 import io.vertx.core.json.JsonObject;
@@ -33,13 +38,19 @@ import picocli.CommandLine.Option;
         footer = {"", "Example: rollcall site add west --join 10.2.0.1:2379,10.2.0.2:2379"})
 final class SiteAddCommand extends SiteCommand.Change {
     private static final long POLL_MS = 100;
+    private static final int MAX_REPORTED = 10;
     /** A large copy can take longer, as long as its importer reports progress. */
     private static final int MAX_POLLS = 600;
 
     @Option(names = "--join", required = true, paramLabel = "URL,..", description = "client addresses of its members")
     private String join = "";
 
-    @Option(names = "--services", split = ",", paramLabel = "NAME", description = "copies only these (default: all)")
+    @Option(
+            names = "--services",
+            split = Values.COMMA,
+            splitSynopsisLabel = ",",
+            paramLabel = "NAME",
+            description = "copies only these (default: all)")
     private List<String> services = new ArrayList<>();
 
     @Option(names = "--expire-after", paramLabel = "TIME", description = "copies outlast a lost link (default: 24h)")
@@ -111,11 +122,25 @@ final class SiteAddCommand extends SiteCommand.Change {
         LinkProblems.of(site, report).forEach(this::report);
         if (!force && !services.isEmpty() && report.number("instances") == 0) {
             report("nothing is copied so far: compare --services with 'rollcall services' at " + site);
+        } else if (!force) {
+            link.services().stream()
+                    .filter(this::hasNoCopy)
+                    .limit(MAX_REPORTED)
+                    .forEach(service -> report(service + " has no instance at " + site + ": check its name"));
         }
         if ((tokenFile != null || user != null || key != null)
                 && !agentHttp().get("/v1/agent", null).flag("authentication")) {
             report("any client of this cluster can read the secrets of the link: see 'rollcall auth init'");
         }
+    }
+
+    private boolean hasNoCopy(String service) {
+        KeyRange copies = KeyRange.prefix(ByteString.copyFromUtf8(SiteCopy.prefix(site) + service + "/"));
+        return execute(TxnParts.get(copies.request().setCountOnly(true)))
+                        .getResponses(0)
+                        .getResponseRange()
+                        .getCount()
+                == 0;
     }
 
     /** The importer does not know the flags of this command. */

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.cli.doctor.RuleChecks;
 import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.net.text.PlainText;
 import dev.rollcall.registry.model.JsonReader;
@@ -27,6 +28,9 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: rollcall split web canary=10", "         rollcall split web --reset"})
 final class SplitCommand extends RemoteCommand implements Runnable {
     private static final Pattern SHARE = Pattern.compile("(.+)=(\\d{1,9})%?");
+
+    /** Other commas belong to a tag. */
+    private static final Pattern AFTER_SHARE = Pattern.compile("(?<==\\d{1,9}%?)[,\\s]+");
 
     @Parameters(
             index = "0",
@@ -59,7 +63,7 @@ final class SplitCommand extends RemoteCommand implements Runnable {
 
     private Split split() {
         Map<String, Integer> percents = new HashMap<>();
-        for (String text : shares) {
+        for (String text : shares.stream().flatMap(AFTER_SHARE::splitAsStream).toList()) {
             Matcher share = SHARE.matcher(text);
             if (!share.matches()) {
                 throw usage("'" + text + "' is not TAG=PERCENT with a whole number from 0 to 100, such as canary=10");
@@ -102,6 +106,10 @@ final class SplitCommand extends RemoteCommand implements Runnable {
         out().flush();
         result.texts("warnings").forEach(this::report);
         warnIfIgnored(name, result, this::report);
+        if (!none) {
+            RuleChecks.ofOldAgents(agentHttp().getOrEmpty("/v1/agents").children("agents"))
+                    .forEach(this::report);
+        }
     }
 
     private void list() {

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.net.Authority;
 import dev.rollcall.net.text.Labels;
@@ -173,7 +174,8 @@ final class XdsCommand {
         @Option(
                 names = "--service",
                 paramLabel = "NAME,..",
-                split = ",",
+                split = Values.COMMA,
+                splitSynopsisLabel = ",",
                 hideParamSyntax = true,
                 description =
                         "only these services or targets such as primary.db, web:grpc and web.service.west, as static clusters; NAME=http2 or NAME=grpc for those that need HTTP/2 (default: all services)")

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,7 +32,7 @@ public final class CheckConfig {
     private static final String TTL = "ttl:";
     private static final Pattern URL_WITH_PATH = Pattern.compile("(?i)https?://[^/?#]+[/?#].*");
 
-    private static final List<String> TYPES = List.of("http", "tcp", "grpc", "command", "ttl");
+    private static final List<String> TYPES = List.of("http", "tcp", "grpc", "command", "ttl", "target");
     private static final List<String> COMMON =
             List.of("id", "name", "notes", "tag", "deregister-after", "initial-status");
     private static final List<String> PROBE = List.of("interval", "timeout", "rise", "fall");
@@ -123,7 +124,7 @@ public final class CheckConfig {
     /** Parses an entry of {@code checks} in the services file. */
     static CheckDefinition parse(YamlNode.Mapping given, boolean mayReadFiles, Consumer<String> warnings)
             throws ConfigException {
-        YamlNode.Mapping mapping = given.known(KNOWN);
+        YamlNode.Mapping mapping = withTypeOfTarget(given.known(KNOWN));
         if (!mayReadFiles && mapping.entries().containsKey("ca-file")) {
             throw new ConfigException(mapping.place() + ": a request cannot name a 'ca-file': use a services file");
         }
@@ -150,6 +151,21 @@ public final class CheckConfig {
         } catch (InvalidServiceException e) {
             throw new ConfigException(mapping.place() + ": " + e.getMessage());
         }
+    }
+
+    /** Replaces the key {@code target} with the type that its URL has. */
+    private static YamlNode.Mapping withTypeOfTarget(YamlNode.Mapping check) throws ConfigException {
+        Map<String, YamlNode.Entry> entries = new LinkedHashMap<>(check.entries());
+        YamlNode.Entry target = entries.remove("target");
+        if (target == null || TYPES.stream().anyMatch(entries::containsKey)) {
+            return check;
+        }
+        try {
+            entries.put(CheckAction.parse(target.text()).type().text(), target);
+        } catch (InvalidServiceException e) {
+            throw new ConfigException(target.place() + ": " + e.getMessage());
+        }
+        return new YamlNode.Mapping(entries, check.place());
     }
 
     private static void requireSuitable(YamlNode.Mapping mapping, String type) throws ConfigException {

@@ -7,6 +7,7 @@ import dev.rollcall.net.text.TextFile;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,12 +19,23 @@ import org.jspecify.annotations.Nullable;
 /** Parses an entry of the services file, which is also the body of a registration. Errors name line and column. */
 public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
     private static final List<String> SERVICE_KEYS = List.of(
-            "name", "id", "address", "wan-address", "port", "ports", "zone", "weight", "tags", "meta", "ttl", "checks");
+            "name",
+            "service",
+            "id",
+            "address",
+            "wan-address",
+            "port",
+            "ports",
+            "zone",
+            "weight",
+            "tags",
+            "meta",
+            "ttl",
+            "checks");
 
     public static ServiceDefinition ofFile(YamlNode entry, Consumer<String> warnings) throws ConfigException {
         YamlNode.Mapping mapping = entry.asMapping("a service").known(SERVICE_KEYS);
-        ServiceDefinition service = new ServiceConfig(true, warnings)
-                .service(mapping, required(mapping, "name").text(), null);
+        ServiceDefinition service = new ServiceConfig(true, warnings).service(mapping, nameOf(mapping), null);
         if (!service.portCheck()) {
             warnings.accept(required(mapping, "checks").place()
                     + ": 'checks: []' means that the instance is always passing: to check"
@@ -48,10 +60,40 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
         }
     }
 
+    /** Parses a service that has no path. Throws an {@link InvalidServiceException}. */
+    public static ServiceDefinition ofJson(JsonObject body, Consumer<String> warnings) {
+        try {
+            YamlNode.Mapping mapping = YamlNode.parseBody(body.encode()).known(SERVICE_KEYS);
+            return new ServiceConfig(false, warnings).service(mapping, nameOf(mapping), null);
+        } catch (ConfigException e) {
+            // The positions are not those of the caller's text.
+            throw new InvalidServiceException(e.line().replaceFirst("^line \\d+, column \\d+: ", ""));
+        }
+    }
+
+    private static String nameOf(YamlNode.Mapping mapping) throws ConfigException {
+        boolean onlyAlias =
+                mapping.entries().containsKey("service") && !mapping.entries().containsKey("name");
+        return required(mapping, onlyAlias ? "service" : "name").text();
+    }
+
+    /** Many programs sort the keys of the JSON that they write. In a file, only sorted names point to that. */
+    private void warnOfDefaultPort(YamlNode.Mapping mapping, String name) throws ConfigException {
+        List<String> ports =
+                mapping.entriesOf("ports").stream().map(YamlNode.Entry::key).toList();
+        boolean mayBeReordered =
+                !mayReadFiles || ports.equals(ports.stream().sorted().toList());
+        if (ports.size() > 1 && mayBeReordered && !mapping.entries().containsKey("port")) {
+            warnings.accept("the default port of " + name + " is " + ports.get(0)
+                    + ", only because it comes first in 'ports': set 'port' to the name or number of the default");
+        }
+    }
+
     private static String agreed(YamlNode.Mapping mapping, String key, String ofPath) throws ConfigException {
         return mapping.value(key, ofPath, text -> {
             if (!Labels.of(text).equals(Labels.of(ofPath))) {
-                throw new ConfigException("the path has '" + ofPath + "': make them agree, or remove the key");
+                throw new ConfigException((key.equals("service") ? "the name is '" : "the path has '") + ofPath
+                        + "': make them agree, or remove the key");
             }
             return text;
         });
@@ -59,6 +101,8 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
 
     private ServiceDefinition service(YamlNode.Mapping mapping, String name, @Nullable String id)
             throws ConfigException {
+        agreed(mapping, "service", name);
+        warnOfDefaultPort(mapping, name);
         if (mapping.entriesOf("ports").isEmpty()) {
             required(mapping, "port");
         }
@@ -77,10 +121,16 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
     private void apply(ServiceDefinition.Builder service, YamlNode.Mapping mapping, YamlNode.Entry entry)
             throws ConfigException {
         switch (entry.key()) {
-            case "name" -> {
+            case "name", "service" -> {
                 // Already read: the builder needs it.
             }
-            case "port" -> service.port(port(entry));
+            case "port" -> {
+                String given = entry.text();
+                service.port(port(mapping.entriesOf("ports").stream()
+                        .filter(named -> named.key().equalsIgnoreCase(given))
+                        .findFirst()
+                        .orElse(entry)));
+            }
             case "ports" -> {
                 for (YamlNode.Entry named : mapping.entriesOf("ports")) {
                     service.port(named.key(), port(named));

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -79,11 +80,15 @@ public sealed interface YamlNode {
         Mapping known(List<String> known) throws ConfigException {
             Map<String, Entry> set = new LinkedHashMap<>();
             for (Entry entry : entries.values()) {
-                if (!known.contains(entry.key())) {
+                // JSON usually has wanAddress for wan-address.
+                String key = entry.key().replaceAll("(?<=[a-z])(?=[A-Z])", "-");
+                key = key.equals(entry.key()) ? key : key.toLowerCase(Locale.ROOT);
+                if (!known.contains(key)) {
                     throw entry.unknown(known);
                 }
-                if (!entry.isEmpty()) {
-                    set.put(entry.key(), entry);
+                if (!entry.isEmpty()
+                        && set.put(key, new Entry(key, entry.place(), entry.value(), entry.isTemplate())) != null) {
+                    throw new ConfigException(entry.place() + ": '" + key + "' is given twice");
                 }
             }
             return new Mapping(set, place);

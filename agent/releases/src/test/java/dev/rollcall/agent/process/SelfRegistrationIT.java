@@ -159,6 +159,28 @@ class SelfRegistrationIT {
         }
     }
 
+    @Test
+    void splitAndDoctorNameAnAgentThatIgnoresRules() throws Exception {
+        start(CURRENT);
+        try (AgentProcess old = new AgentProcess(
+                "old",
+                directory,
+                List.of(
+                        "--name=old",
+                        "--role=client",
+                        "--join=" + endpoint,
+                        "--data-dir=" + directory.resolve("old"),
+                        "--listen-client-urls=http://127.0.0.1:"
+                                + TestCluster.ports(1).get(0)))) {
+            old.setJar(Release.of("0.2.0").jar());
+            old.start();
+            await("register web --address=127.0.0.9 --port=1 --tag=green", "web");
+            for (String command : List.of("split web green=100", "doctor")) {
+                await(command, "ignore splits.*upgrade old");
+            }
+        }
+    }
+
     private void assertFindsNamesButNoSubsets(RollcallClient client) throws Exception {
         assertEquals("brief.v1", firstEndpoint(client, "brief.v1").name());
         CompletableFuture<List<ServiceEndpoint>> subset = new CompletableFuture<>();

@@ -15,6 +15,8 @@ public record CheckOutcome(String name, String summary, boolean skipped, List<Fi
     static final String REQUESTS = "requests";
     static final String SITES = "sites";
 
+    static final String RULES = "rules";
+
     private static final Set<String> TRANSIENT = Set.of("agents", "leader", "data");
 
     /**
@@ -27,7 +29,7 @@ public record CheckOutcome(String name, String summary, boolean skipped, List<Fi
 
     /** Whether the findings of this check are problems, and not only warnings. */
     public boolean isDecisive() {
-        return !name.equals(REQUESTS) && !name.equals(SITES);
+        return !Set.of(REQUESTS, SITES, RULES).contains(name);
     }
 
     /** Whether there is a problem that can pass by itself within seconds, such as an election. */

@@ -95,7 +95,15 @@ final class Collector {
                 services.join(),
                 events.join(),
                 listed.join(),
-                sites.join());
+                RuleChecks.collect(
+                        sites.join(),
+                        services.join(),
+                        path -> get(
+                                endpoints,
+                                path,
+                                path.endsWith("/split")
+                                        ? "parts"
+                                        : path.contains("all=true") ? "instances" : "services")));
     }
 
     private List<ListedMember> mostInformative(Map<Endpoint, List<ListedMember>> lists) {

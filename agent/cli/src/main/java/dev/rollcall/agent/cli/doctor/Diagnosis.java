@@ -62,6 +62,7 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
         CHECKS.forEach(check -> all.add(check.apply(report)));
         SiteChecks.links(report).ifPresent(all::add);
         SiteChecks.warnings(report).ifPresent(all::add);
+        RuleChecks.warnings(report).ifPresent(all::add);
         XdsChecks.xds(report).ifPresent(all::add);
         ServiceChecks.requests(report).ifPresent(all::add);
         return all;

@@ -52,11 +52,7 @@ final class SiteChecks {
         active.forEach((site, services) -> findings.add(new Finding(
                 FleetChecks.some(services) + (services.size() == 1 ? " fails" : " fail") + " over to " + site,
                 "'rollcall failover' counts the local endpoints, and 'rollcall history' shows why they left")));
-        List<String> old = report.listed().stream()
-                .filter(agent -> agent.text("state").equals("alive")
-                        && agent.text("version").matches("0\\.[12]\\..*"))
-                .map(agent -> agent.text("id"))
-                .toList();
+        List<String> old = RuleChecks.oldAgents(report.listed());
         if (!ruled.isEmpty() && !old.isEmpty()) {
             String problem = "agents before 0.3.0 ignore the rules of failover: " + FleetChecks.some(old);
             findings.add(new Finding(problem, "upgrade them, or their clients get only local endpoints"));

@@ -133,6 +133,14 @@ final class ConsulCatalog {
         JsonObject request = only(node.fields, List.of("Node", "ID", "Address", "TaggedAddresses"))
                 .put("NodeMeta", node.fields.object("Meta"));
         List<JsonReader> checks = node.checksOf("");
+        for (JsonReader check : checks) {
+            if (isRun(check)) {
+                report.leaveOut(
+                        "probes of nodes, which are not run (their checks keep the status; move them to a service)",
+                        name + "/" + check.text("CheckID"));
+            }
+            check.source().remove("Definition");
+        }
         boolean same = existing != null && existing.summary().equals(node.summary()) && existing.hasAll(checks);
         Outcome outcome = register(Kind.NODE, name, existing != null, same, request.copy(), checks);
         for (JsonReader service : services) {

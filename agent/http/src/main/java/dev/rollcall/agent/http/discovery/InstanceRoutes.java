@@ -22,16 +22,12 @@ import dev.rollcall.agent.registration.Rules;
 import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.external.ExternalServices;
-import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.OverrideChange;
-import dev.rollcall.registry.model.CheckAction;
-import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
@@ -58,6 +54,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Routes that register and change instances and their traffic: {@code /v1/services/{name}/instances/{id}},
@@ -69,10 +66,8 @@ public final class InstanceRoutes {
 
     private static final String SPLIT = "/v1/services/:name/split";
     private static final List<String> OVERRIDE_FIELDS = List.of("drain", "weight", "tags", "reason", "until", "for");
-    private static final List<String> SERVICE_FIELDS = List.of(
-            "service", "id", "address", "wanAddress", "port", "ports", "zone", "tags", "meta", "weight", "checks");
+
     private static final List<String> FAILOVER_FIELDS = List.of("to", "below", "returnAfterSeconds", "tags", "force");
-    private static final List<String> CHECK_FIELDS = List.of("target", "http", "tag", "interval", "timeout");
 
     private final Registrar registrar;
     private final ExternalRegistrar external;
@@ -110,7 +105,7 @@ public final class InstanceRoutes {
         router.route(SPLIT).handler(AllowedMethods.refuse("GET, HEAD, PUT, DELETE", Problem::send));
         mountFailover(router, "/v1/services/:name/failover", DiscoveryRoutes::serviceOf);
         mountFailover(router, "/v1/failover", context -> Rules.DEFAULT);
-        write(router.post("/v1/external"), withBody(SERVICE_FIELDS, this::register));
+        write(router.post("/v1/external"), withBody(ExternalBody.FIELDS, this::register));
         read(router.get("/v1/external"), this::list);
         router.route("/v1/external").handler(AllowedMethods.refuse("GET, HEAD, POST", Problem::send));
         write(router.delete("/v1/external/:name/:id"), this::deregister);
@@ -173,7 +168,10 @@ public final class InstanceRoutes {
                 .register(permit(context), definition, scope, false)
                 .map(found ->
                         found.orElseThrow(() -> new RejectedException(409, "another request has deregistered it")))
-                .map(registered -> withWarnings(registered, warnings));
+                .map(registered -> withWarnings(
+                        registered,
+                        Stream.concat(warnings.stream(), registrar.saveProblem().stream())
+                                .toList()));
     }
 
     private Future<JsonObject> delete(RoutingContext context) {
@@ -193,7 +191,13 @@ public final class InstanceRoutes {
         return registrar
                 .checks()
                 .report(permit(context), name, id, check, Status.parse(status), body.text("output"))
-                .map(InstanceRoutes::labels);
+                .map(InstanceRoutes::withOverride);
+    }
+
+    /** A process that moves its instance to another agent takes the override along. */
+    private static JsonObject withOverride(Instance instance) {
+        InstanceOverride override = instance.details().override();
+        return override.isEmpty() ? labels(instance) : labels(instance).put("override", override.encode());
     }
 
     private static JsonObject labels(Instance instance) {
@@ -275,48 +279,9 @@ public final class InstanceRoutes {
     }
 
     private Future<JsonObject> register(RoutingContext context, RequestBody body) {
-        JsonReader ports = body.child("ports");
-        boolean named = body.has("service") && body.has("address");
-        if (!named || (body.number("port") == 0 && ports.source().isEmpty())) {
-            throw RequestBody.invalid("service, address and a port from 1 to 65535 are required");
-        }
-        ServiceDefinition.Builder definition = ServiceDefinition.registeredAs(body.text("service"))
-                .address(body.text("address"))
-                .wanAddress(body.text("wanAddress"))
-                .port(body.number("port", 0))
-                .withoutPortCheck()
-                .zone(body.text("zone"))
-                .weight(body.number("weight", ServiceDefinition.DEFAULT_WEIGHT));
-        body.texts("tags").stream().distinct().forEach(definition::tag);
-        body.textMap("meta").forEach(definition::meta);
-        ports.source().fieldNames().forEach(name -> definition.port(name, ports.number(name)));
-        body.objects("checks", json -> check(new RequestBody(json, CHECK_FIELDS), body.text("address")))
-                .forEach(definition::check);
-
-        if (body.has("id")) {
-            definition.registeredId(body.text("id"));
-        }
-        return external.register(permit(context), definition.build()).map(InstanceRecord::encode);
-    }
-
-    private static CheckDefinition check(RequestBody check, String address) {
-        if (check.has("target") && check.has("http")) {
-            throw RequestBody.invalid("a check has either target or http");
-        }
-        if (check.isNull("tag") || (check.has("tag") && check.text("tag").isBlank())) {
-            throw RequestBody.invalid("the tag of a check needs a value");
-        }
-        String target = check.text(check.has("http") ? "http" : "target");
-        if (!target.contains("://")) {
-            throw RequestBody.invalid(
-                    "the check of an external service is a URL with http, https, tcp, tls, grpc or grpcs;"
-                            + " commands and TTLs are refused, because any voter may run the check");
-        }
-        return CheckDefinition.of(CheckAction.parse(ExternalService.targetAt(address, target)))
-                .tag(check.text("tag"))
-                .interval(check.duration("interval", CheckDefinition.DEFAULT_INTERVAL))
-                .timeout(check.duration("timeout", CheckDefinition.DEFAULT_TIMEOUT))
-                .build();
+        List<String> warnings = new ArrayList<>();
+        return external.register(permit(context), ExternalBody.parse(body, warnings::add))
+                .map(registered -> withWarnings(registered, warnings));
     }
 
     private Future<JsonObject> deregister(RoutingContext context) {

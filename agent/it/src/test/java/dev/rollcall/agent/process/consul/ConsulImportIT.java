@@ -346,4 +346,15 @@ class ConsulImportIT {
         assertContains(run(1, "--endpoints=127.0.0.1:" + consul), "is no agent of Rollcall");
         assertContains(run(2, "--from=unix:///run/consul.sock"), "HOST:PORT");
     }
+
+    @Test
+    void copiesANodeWithAProbeOfItsOwn() throws IOException {
+        startConsul();
+        ok(
+                consul,
+                "PUT /v1/catalog/register {'Node':'db1','Address':'127.0.0.9','Service':{'Service':'db','Port':1},"
+                        + "'Check':{'Name':'ping','Status':'passing','Definition':{'TCP':'127.0.0.9:1','Interval':'10s'}}}");
+        assertContains(run(0), "probes of nodes, which are not run", "db1/ping");
+        assertContains(ok(agent, "GET /v1/health/service/db?passing"), "127.0.0.9");
+    }
 }

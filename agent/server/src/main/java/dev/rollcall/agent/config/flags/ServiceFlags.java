@@ -95,6 +95,12 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
                     .ttl(Duration.ofSeconds(
                             settings.value(Flag.TTL, ServiceDefinition.DEFAULT_TTL_SECONDS, Values::seconds)));
             NamedPorts.ofFlag(port.values()).forEach(service::port);
+            for (Flag flag : List.of(Flag.SERVICE_TAG, Flag.SERVICE_META, Flag.CHECK, Flag.CHECK_TAG)) {
+                Settings.Setting given = settings.get(flag);
+                if (given != null && given.origin().startsWith("-")) {
+                    Values.warnOfLists(given.origin(), given.values(), warnings::add);
+                }
+            }
             labels(service);
             checks().forEach(service::check);
             return service.build();

@@ -1,0 +1,100 @@
+package dev.rollcall.agent.cli.doctor;
+
+import dev.rollcall.agent.cli.http.HttpCall;
+import dev.rollcall.agent.cli.http.RegisteredNames;
+import dev.rollcall.registry.model.JsonReader;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Finds splits and rules of failover that cannot take effect, for {@code doctor} and for the commands that set them. */
+public final class RuleChecks {
+    /** The field in which {@link #collect} leaves its results. */
+    private static final String PROBLEMS = "problems";
+
+    private RuleChecks() {}
+
+    /** @param agents as in {@code /v1/agents} */
+    public static List<String> ofOldAgents(List<JsonReader> agents) {
+        List<String> old = oldAgents(agents);
+        return old.isEmpty()
+                ? List.of()
+                : List.of(
+                        "agents before 0.3.0 ignore splits and rules of failover, and give their clients all local instances: upgrade "
+                                + FleetChecks.some(old));
+    }
+
+    static List<String> oldAgents(List<JsonReader> agents) {
+        return agents.stream()
+                .filter(agent -> agent.text("state").equals("alive")
+                        && agent.text("version").matches("0\\.[12]\\..*"))
+                .map(agent -> agent.text("id"))
+                .toList();
+    }
+
+    /**
+     * @param rule an element of {@code failovers} in {@code /v1/sites}; without a service for the default rule
+     * @param get returns the response of a path; an empty object if there is none
+     */
+    public static List<String> ofFailover(JsonReader rule, Function<String, JsonReader> get) {
+        String service = rule.text("service");
+        if (rule.flag("default")) {
+            return List.of();
+        }
+        String subject = service.isEmpty() ? "the default rule of failover" : "the rule of failover for " + service;
+        String list = service.isEmpty() ? "services" : "instances";
+        String path = service.isEmpty() ? "/v1/services?site=" : "/v1/services/" + service + "?all=true&site=";
+        Predicate<String> findsNone = query -> {
+            JsonReader found = get.apply(path + query);
+            return found.has(list) && found.children(list).isEmpty();
+        };
+        List<String> problems = new ArrayList<>();
+        List<String> sites = rule.child("failover").texts("to");
+        sites.stream()
+                .filter(findsNone)
+                .forEach(site -> problems.add(subject + " finds no instance at " + site
+                        + ": start one there, or check the --services of the link"));
+        for (String tag : rule.child("failover").texts("tags")) {
+            if (sites.stream().allMatch(site -> findsNone.test(site + "&tag=" + HttpCall.escape(tag)))) {
+                problems.add(subject + " finds no instance with the tag " + tag + " at " + String.join(", ", sites)
+                        + ": check the spelling");
+            }
+        }
+        return problems;
+    }
+
+    /** Adds the problems of all rules to the response of {@code /v1/sites}. */
+    static JsonReader collect(JsonReader sites, List<JsonReader> services, Function<String, JsonReader> get) {
+        List<String> problems = new ArrayList<>(
+                ofFailover(new JsonReader(JsonObject.of("failover", sites.object("defaultFailover"))), get));
+        sites.children("failovers").forEach(rule -> problems.addAll(ofFailover(rule, get)));
+        for (JsonReader service : services) {
+            if (service.has("split")) {
+                get.apply("/v1/services/" + service.text("name") + "/split")
+                        .texts("warnings")
+                        .forEach(warning -> problems.add(RegisteredNames.ofSummary(service) + ": " + warning));
+            }
+        }
+        return new JsonReader(sites.source().copy().put(PROBLEMS, new JsonArray(problems)));
+    }
+
+    static Optional<CheckOutcome> warnings(ClusterReport report) {
+        List<String> problems = new ArrayList<>(report.sites().texts(PROBLEMS));
+        List<String> split = report.services().stream()
+                .filter(one -> one.has("split"))
+                .map(RegisteredNames::ofSummary)
+                .toList();
+        if (!split.isEmpty()) {
+            ofOldAgents(report.listed()).forEach(problem -> problems.add(FleetChecks.some(split) + ": " + problem));
+        }
+        List<CheckOutcome.Finding> findings = problems.stream()
+                .map(problem -> new CheckOutcome.Finding(
+                        problem, "'rollcall split' and 'rollcall failover' show and change the rules"))
+                .toList();
+        return findings.isEmpty() ? Optional.empty() : Optional.of(CheckOutcome.of(CheckOutcome.RULES, "", findings));
+    }
+}
