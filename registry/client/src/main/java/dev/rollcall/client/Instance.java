@@ -39,7 +39,7 @@ public final class Instance {
     }
 
     /**
-     * Returns the options of a passing instance at the address of its agent.
+     * Returns the options of a passing instance.
      *
      * @param service a name such as {@code orders} or {@code Order_Service.v2}
      * @param port the port on which the service already accepts connections
@@ -62,7 +62,7 @@ public final class Instance {
         return copy;
     }
 
-    /** Sets the host name or IP address that clients connect to; by default that of the agent's host. */
+    /** Sets the host name or IP address that clients connect to; by default that of this host, or of the agent's if it publishes the port. */
     public Instance withAddress(String host) {
         return with(copy -> copy.entry.put("address", HostNames.require("address", host)));
     }
@@ -103,7 +103,7 @@ public final class Instance {
 
     /**
      * Sets a source of the health, which is called before the registration and before each heartbeat, never concurrently. An
-     * exception counts as critical. While it blocks, no heartbeat is sent, so the instance expires after its TTL.
+     * exception counts as critical. So does a call that blocks for most of the TTL.
      */
     public Instance withHealth(Supplier<Health> supplier) {
         return with(copy -> copy.health = Objects.requireNonNull(supplier, "supplier"));
@@ -131,7 +131,15 @@ public final class Instance {
 
     /** Returns an ID that is unique at the agent, and the same after a restart. */
     String id() {
-        return AgentRegistration.defaultId(service, (String) entry.getOrDefault("address", ""), port);
+        return AgentRegistration.defaultId(service, address(), port);
+    }
+
+    String address() {
+        return (String) entry.getOrDefault("address", "");
+    }
+
+    int port() {
+        return port;
     }
 
     String service() {

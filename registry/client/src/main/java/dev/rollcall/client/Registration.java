@@ -1,41 +1,48 @@
 package dev.rollcall.client;
 
 import dev.rollcall.client.wire.Heartbeat;
-import dev.rollcall.client.wire.HeldConnection;
-import dev.rollcall.net.registration.AgentRegistration;
-import java.util.List;
-import java.util.Locale;
+import dev.rollcall.client.wire.HttpAgent;
+import dev.rollcall.client.wire.OwnAddress;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An instance that {@link Rollcall#register} keeps registered until {@link #close}. A daemon thread sends its heartbeats,
- * and registers it again if the agent has lost it. It holds a connection, by which the agent notices a crash. Thread-safe.
+ * and registers it again if the agent has lost it. It holds a connection, by which the agent notices a crash. An instance
+ * with an address of its own moves to the next agent when its agent fails. Thread-safe.
  */
 public final class Registration implements AutoCloseable {
-    /*
-     * The instance has two TTL checks. The heartbeat passes while this process lives, and its expiry deregisters
-     * the instance. The other one has the reported health. With a single check, the agent would also deregister a live instance
-     * that reports critical, and drop its overrides.
-     */
+    /** The default lease of an agent, for which it can still list an instance that has left it. */
+    private static final Duration LEFT_BEHIND = Duration.ofSeconds(10);
 
-    private final AgentRegistration agent;
     private final Instance instance;
     private final Rollcall client;
-    private final String id;
     private final Heartbeat heartbeat;
-    private final HeldConnection connection;
+    private final HealthSource supplier;
+
+    /** The parts of the override that the agent has yet to get. */
+    private final Map<String, Map<String, Object>> unsentOverrides = new ConcurrentHashMap<>();
+
+    /** Null until the name of an agent has resolved. Changed by the requests of the heartbeat. */
+    private volatile @Nullable InstanceAtAgent current;
+
+    private volatile long leftBehindUntilNanos = System.nanoTime();
     private volatile Health reported = Health.passing();
 
     Registration(Rollcall client, Instance instance) {
-        this.id = instance.id();
-        this.agent = new AgentRegistration(new RegistrationRequests(client.ownAgent), instance.service(), id);
         this.instance = instance;
         this.client = client;
-        this.heartbeat = new Heartbeat(id, instance.ttl(), this::requests, client.log::log);
-        // The agent may have taken a lost connection for a crash, which the next heartbeat corrects.
-        this.connection = new HeldConnection(client.ownAgent, agent.connectionPath(), heartbeat::wake, client.log::log);
+        // A heartbeat has to notice the loss of the agent before the lease of that agent ends.
+        boolean outlastsLease = client.agents.size() > 1 && instance.ttl().compareTo(LEFT_BEHIND) > 0;
+        this.heartbeat = new Heartbeat(
+                instance.id(), outlastsLease ? LEFT_BEHIND : instance.ttl(), this::requests, client.log::log);
+        this.supplier = new HealthSource(instance, client.workers, heartbeat::wake);
     }
 
     /**
@@ -51,6 +58,20 @@ public final class Registration implements AutoCloseable {
         }
     }
 
+    /** Starts or ends the drain of {@code rollcall drain SERVICE/ID}, without waiting for the agent. */
+    @API(status = API.Status.INTERNAL)
+    public void setDrained(boolean drained, String reason) {
+        unsentOverrides.put("drain", Map.of("drain", drained, "reason", reason));
+        heartbeat.wake();
+    }
+
+    /** Returns the registered address; empty until an agent has told it. */
+    @API(status = API.Status.INTERNAL)
+    public String address() {
+        InstanceAtAgent at = current;
+        return at == null ? instance.address() : at.address();
+    }
+
     /** Returns why the last registration or heartbeat has failed; empty if the agent has accepted it. Retries never end. */
     public Optional<RegistrationException> problem() {
         return heartbeat.problem() instanceof RegistrationException e ? Optional.of(e) : Optional.empty();
@@ -63,8 +84,11 @@ public final class Registration implements AutoCloseable {
      */
     @Override
     public void close() {
-        var drained = heartbeat.drain(() -> agent.deregister() || heartbeat.wasAccepted(), instance.drainDelay());
-        connection.close();
+        Duration delay =
+                Duration.ofNanos(Math.max(instance.drainDelay().toNanos(), leftBehindUntilNanos - System.nanoTime()));
+        var drained =
+                heartbeat.drain(() -> current != null && (current.deregister() || heartbeat.wasAccepted()), delay);
+        Optional.ofNullable(current).ifPresent(InstanceAtAgent::close);
         drained.join();
         client.forget(this);
     }
@@ -73,45 +97,88 @@ public final class Registration implements AutoCloseable {
     void start() {
         RuntimeException failure = heartbeat.send();
         if (failure instanceof RegistrationException refused && refused.isRefusal()) {
-            connection.close();
+            Optional.ofNullable(current).ifPresent(InstanceAtAgent::close);
             throw refused;
         }
         heartbeat.start(failure);
     }
 
     private Heartbeat.Requests requests() {
-        Health supplied = supplied();
+        Health supplied = supplier.get();
         Health health = reported.worse(supplied);
         return new Heartbeat.Requests(() -> register(health), () -> renew(health));
     }
 
     private void register(Health health) {
-        agent.register(instance.entry(client.zone), checks(health));
-        connection.open();
-    }
-
-    private Health supplied() {
-        try {
-            return Objects.requireNonNull(instance.health().get(), "the result is null");
-        } catch (Throwable e) { // any failure would end the heartbeats
-            return Health.critical("the health supplier has failed: " + e);
+        for (int attempt = 1; ; attempt++) {
+            InstanceAtAgent at = current == null ? place() : current;
+            current = at;
+            try {
+                at.register(unsentOverrides.isEmpty() ? health : Health.critical("its override is not set yet"));
+                return;
+            } catch (RegistrationException e) {
+                if (!moveOn(at, e) || attempt == client.agents.size()) {
+                    throw e;
+                }
+            }
         }
     }
 
-    private List<Map<String, Object>> checks(Health health) {
-        return List.of(
-                AgentRegistration.ttlCheck("heartbeat:" + id, "rollcall library", instance.ttl(), "passing", true),
-                AgentRegistration.ttlCheck("health:" + id, "reported health", instance.ttl(), status(health), false));
-    }
-
-    /** Returns false if the agent does not know the instance. */
+    /** Returns false if the instance has to be registered. */
     private boolean renew(Health health) {
-        // In this order, an instance that has expired gets no traffic with an outdated health.
-        return agent.report("health:" + id, status(health), health.text())
-                && agent.report("heartbeat:" + id, "passing", "");
+        InstanceAtAgent at = Objects.requireNonNull(current);
+        try {
+            if (!unsentOverrides.isEmpty() && !at.isKnown()) {
+                return false;
+            }
+            unsentOverrides.forEach((name, part) -> {
+                at.override(part);
+                unsentOverrides.remove(name, part);
+            });
+            return at.renew(health);
+        } catch (RegistrationException e) {
+            if (!moveOn(at, e)) {
+                throw e;
+            }
+            client.log.log(System.Logger.Level.WARNING, e.getMessage() + "; moving the instance to the next agent");
+            leftBehindUntilNanos = System.nanoTime() + LEFT_BEHIND.toNanos();
+            return false;
+        }
     }
 
-    private static String status(Health health) {
-        return health.level().name().toLowerCase(Locale.ROOT);
+    /** Chooses the address once, by the first agent whose name resolves. */
+    private InstanceAtAgent place() {
+        String reason = "";
+        for (HttpAgent agent : client.agents) {
+            try {
+                Optional<String> own =
+                        instance.address().isEmpty() ? OwnAddress.find(agent, instance.port()) : Optional.empty();
+                own.ifPresent(address -> client.log.log(
+                        System.Logger.Level.INFO,
+                        "agent " + agent + " is on another host, so " + instance + " gets the address " + address
+                                + "; set another if clients cannot reach it"));
+                return at(agent, own.map(instance::withAddress).orElse(instance));
+            } catch (IOException e) {
+                reason = agent + ": " + HttpAgent.reason(e);
+            }
+        }
+        throw new RegistrationException("cannot register " + instance + " at agent " + reason, 0, false);
+    }
+
+    private boolean moveOn(InstanceAtAgent failed, RegistrationException failure) {
+        boolean unavailable = !failure.isRefusal() && (failure.httpStatus() == 0 || failure.httpStatus() >= 500);
+        if (!unavailable || !failed.canMove()) {
+            return false;
+        }
+        failed.close();
+        failed.overrides().forEach(unsentOverrides::putIfAbsent);
+        current = at(
+                client.agents.get((client.agents.indexOf(failed.agent) + 1) % client.agents.size()), failed.instance);
+        return true;
+    }
+
+    /** The agent may have taken a lost connection for a crash, which the next heartbeat corrects. */
+    private InstanceAtAgent at(HttpAgent agent, Instance placed) {
+        return new InstanceAtAgent(client, agent, placed, heartbeat::wake);
     }
 }

@@ -7,10 +7,17 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the requests of a registration. There is no failover: an instance belongs to the agent of its host, whose address it gets. */
-record RegistrationRequests(HttpAgent agent) implements AgentRegistration.Transport {
+/**
+ * Sends the requests of a registration to one agent.
+ *
+ * @param accepted receives the body of each successful response
+ */
+record RegistrationRequests(HttpAgent agent, Duration timeout, Consumer<String> accepted)
+        implements AgentRegistration.Transport {
     /** An agent waits for the store for up to 4 s before it responds. */
     static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -26,7 +33,9 @@ record RegistrationRequests(HttpAgent agent) implements AgentRegistration.Transp
         String prefix = "cannot " + action + " at agent " + agent + ": ";
         Response response;
         try {
-            response = agent.send(method, path, body).join();
+            response = agent.send(method, path, body)
+                    .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
         } catch (CompletionException e) {
             boolean certificates = isCertificateProblem(e);
             // An agent that refuses the client's certificate sends an alert.
@@ -41,6 +50,7 @@ record RegistrationRequests(HttpAgent agent) implements AgentRegistration.Transp
             throw new RegistrationException(
                     prefix + "status " + status + ": " + response.text() + advice, status, isRefusal(response));
         }
+        accepted.accept(response.text());
     }
 
     @Override

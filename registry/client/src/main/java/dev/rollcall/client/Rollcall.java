@@ -31,8 +31,8 @@ import org.apiguardian.api.API;
 public final class Rollcall implements AutoCloseable {
     final String zone;
     final System.Logger log;
-    final HttpAgent ownAgent;
-    private final Executor workers = Daemons.workers("rollcall-client");
+    final List<HttpAgent> agents;
+    final Executor workers = Daemons.workers("rollcall-client");
     private final TargetFeeds feeds;
 
     // Guarded by this.
@@ -42,7 +42,9 @@ public final class Rollcall implements AutoCloseable {
     Rollcall(RollcallBuilder options) {
         this.zone = options.zone;
         this.log = options.log;
-        this.ownAgent = options.connect(options.agents.get(0), RegistrationRequests.TIMEOUT);
+        this.agents = options.agents.stream()
+                .map(agent -> options.connect(agent, RegistrationRequests.TIMEOUT))
+                .toList();
         this.feeds = new TargetFeeds(options, workers);
     }
 
@@ -126,6 +128,12 @@ public final class Rollcall implements AutoCloseable {
         feeds.onServicesChanged(callback);
     }
 
+    /** Calls the callback when the names of the services or a list that a caller may have seen change. It must not block. */
+    @API(status = API.Status.INTERNAL)
+    public void onAnyChange(Runnable callback) {
+        feeds.observers.add(callback);
+    }
+
     /** Drains all instances at the same time, like {@link Registration#close}, and then ends the subscriptions. */
     @Override
     public void close() {
@@ -138,7 +146,7 @@ public final class Rollcall implements AutoCloseable {
                 .map(registration -> CompletableFuture.runAsync(registration::close, workers))
                 .toList()
                 .forEach(CompletableFuture::join);
-        ownAgent.close();
+        agents.forEach(HttpAgent::close);
         feeds.close();
     }
 }

@@ -36,7 +36,7 @@ public final class RollcallBuilder {
 
     /**
      * Sets the agents as {@code host:port}; by default {@code 127.0.0.1:2379}. Either all or none begin with {@code https://}.
-     * Registrations use the first one, and subscriptions the first one that works.
+     * The first one that works is used. An instance that has the address of the first agent stays with it.
      */
     public RollcallBuilder agents(String... addresses) {
         agents = HttpAgent.parseAddresses(addresses);

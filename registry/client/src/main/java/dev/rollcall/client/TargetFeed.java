@@ -27,10 +27,22 @@ final class TargetFeed implements EventStream.Listener {
     private final long startNanos = System.nanoTime();
     private volatile boolean closed;
 
-    TargetFeed(String target, EventStream.Agents agents, FollowedList.Settings settings, Executor workers) {
+    TargetFeed(
+            String target,
+            EventStream.Agents agents,
+            FollowedList.Settings settings,
+            Executor workers,
+            Runnable onChange) {
         this.agents = agents;
         this.latest = new Latest<>(workers);
-        this.list = new FollowedList(target, settings, listing -> latest.set(listing.items()));
+        this.list = new FollowedList(target, settings, listing -> {
+            // Callers wait for the first list, so it changes nothing for them unless it is late.
+            boolean changes = latest.get() != null || isLate();
+            latest.set(listing.items());
+            if (changes) {
+                onChange.run();
+            }
+        });
         this.stream = new EventStream(agents, target, this);
         list.start();
         stream.start();
@@ -42,11 +54,12 @@ final class TargetFeed implements EventStream.Listener {
 
     /** Once the first list is overdue, a lookup fails at once, so that the requests of a gateway without an agent do not pile up. */
     CompletableFuture<List<Endpoint>> lookup() {
-        long now = System.nanoTime();
-        lookupNanos = now;
-        boolean overdue = latest.get() == null
-                && now - startNanos > agents.firstListTimeout().toNanos();
-        return overdue ? CompletableFuture.failedFuture(timeout()) : endpoints();
+        lookupNanos = System.nanoTime();
+        return latest.get() == null && isLate() ? CompletableFuture.failedFuture(timeout()) : endpoints();
+    }
+
+    private boolean isLate() {
+        return System.nanoTime() - startNanos > agents.firstListTimeout().toNanos();
     }
 
     /** Requires that {@link #endpoints} has completed. */

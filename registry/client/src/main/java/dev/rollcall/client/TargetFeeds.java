@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +25,7 @@ final class TargetFeeds {
     /** A suspended agent still accepts connections. After this time without a response, the next one is asked. */
     private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(2);
 
+    final List<Runnable> observers = new CopyOnWriteArrayList<>();
     private final int maxTargets;
     private final Executor workers;
     private final List<HttpAgent> sources;
@@ -95,7 +97,8 @@ final class TargetFeeds {
         if (feeds.size() >= maxTargets && !feeds.containsKey(target)) {
             evictFor(target);
         }
-        return feeds.computeIfAbsent(target, key -> new TargetFeed(key, agents, settings, workers));
+        return feeds.computeIfAbsent(
+                target, key -> new TargetFeed(key, agents, settings, workers, () -> observers.forEach(Runnable::run)));
     }
 
     /** Targets without endpoints go first, so that lookups of names that do not exist displace no service. */
@@ -133,6 +136,7 @@ final class TargetFeeds {
         Listing<String> list = namesFeed.get();
         if (list != null && !list.items().equals(names.get())) {
             names.set(list.items());
+            observers.forEach(Runnable::run);
         }
     }
 

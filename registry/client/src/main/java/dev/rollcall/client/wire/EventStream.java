@@ -56,6 +56,11 @@ public final class EventStream {
 
         /** The request has failed or the response has ended. The reason is for the user. */
         void ended(String reason);
+
+        /** The same with the status of the response; 0 without one. */
+        default void ended(String reason, int status) {
+            ended(reason);
+        }
     }
 
     /** Receives the events. */
@@ -72,6 +77,21 @@ public final class EventStream {
 
         /** The agent knows no targets, so the text is taken for a registered name. */
         default void oldAgent() {}
+
+        /** Returns the path and query of the stream. */
+        default String path(String target) {
+            return EventStream.path(target);
+        }
+
+        /** Handles data of a stream that has had no list. Returns true if it has none, so that any data shows that it works. */
+        default boolean acceptsWithoutList() {
+            return false;
+        }
+
+        /** Returns the least delay before the next attempt, after one that has ended with this status. */
+        default long minDelayMs(int status, String reason) {
+            return 0;
+        }
     }
 
     /**
@@ -101,7 +121,7 @@ public final class EventStream {
     }
 
     public void start() {
-        agents.loop.execute(() -> open(agents.working.get(), target));
+        agents.loop.execute(() -> moveTo(agents.working.get()));
     }
 
     /** Continues at another agent. Call it on the loop. */
@@ -118,7 +138,7 @@ public final class EventStream {
         Attempt next = new Attempt(agent, text);
         attempt = next;
         after(agents.firstListTimeout.toMillis(), () -> next.fail("the agent has sent no list in time"));
-        next.cancel = agents.sources.get(agent).open(path(text), next);
+        next.cancel = agents.sources.get(agent).open(listener.path(text), next);
     }
 
     /** Returns the path and query of a stream. Agents before 0.4.0 ignore the request for the standby. */
@@ -152,6 +172,7 @@ public final class EventStream {
         private final EventStreamParser parser = new EventStreamParser(MAX_EVENT_BYTES, this::handle);
         private Runnable cancel = () -> {};
         private boolean hasList;
+        private volatile int status;
 
         Attempt(int agent, String text) {
             this.agent = agent;
@@ -168,7 +189,17 @@ public final class EventStream {
             agents.loop.execute(() -> fail(reason));
         }
 
+        @Override
+        public void ended(String reason, int ofResponse) {
+            status = ofResponse;
+            ended(reason);
+        }
+
         private void parse(byte[] bytes) {
+            if (attempt == this && !hasList && listener.acceptsWithoutList()) {
+                hasList = true;
+                backoff.reset();
+            }
             try {
                 parser.feed(bytes);
             } catch (RuntimeException e) {
@@ -203,7 +234,9 @@ public final class EventStream {
                 open(agent, Labels.of(text));
                 listener.oldAgent();
             } else {
-                after(backoff.nextDelayMs(), () -> open((agent + 1) % agents.sources.size(), target));
+                after(
+                        Math.max(backoff.nextDelayMs(), listener.minDelayMs(status, reason)),
+                        () -> open((agent + 1) % agents.sources.size(), target));
                 listener.failed(reason);
             }
         }

@@ -94,25 +94,18 @@ public final class HttpAgent implements EventStream.Source {
         HttpRequest.Builder request = HttpRequest.newBuilder()
                 .header("Content-Type", "application/json")
                 .method(method, HttpRequest.BodyPublishers.ofString(body.isEmpty() ? "" : JsonText.write(body)));
-        // The timeout of a request does not cover the body of its response.
+
         return start(request, path, null).orTimeout(2 * timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     @Override
     public Runnable open(String path, EventStream.Sink sink) {
-        CompletableFuture<Response> call = stream(path, sink::received);
-        var unused = call.whenComplete((response, failure) ->
-                sink.ended("agent " + address + ": " + (failure == null ? whyEnded(response) : reason(failure))));
+        CompletableFuture<Response> call =
+                start(HttpRequest.newBuilder().header("Accept", EVENT_STREAM), path, sink::received);
+        var unused = call.whenComplete((response, failure) -> sink.ended(
+                "agent " + address + ": " + (failure == null ? whyEnded(response) : reason(failure)),
+                failure == null ? response.status : 0));
         return () -> call.cancel(false);
-    }
-
-    /**
-     * Requests an event stream. The result completes when the response has ended; cancelling it closes the connection.
-     *
-     * @param events see {@link EventStream.Sink#received}
-     */
-    CompletableFuture<Response> stream(String path, Function<byte[], CompletableFuture<?>> events) {
-        return start(HttpRequest.newBuilder().header("Accept", EVENT_STREAM), path, events);
     }
 
     private static String whyEnded(Response response) {
@@ -147,15 +140,37 @@ public final class HttpAgent implements EventStream.Source {
         threads.execute(() -> {
             try {
                 if (!result.isDone()) {
-                    var unused = client().sendAsync(
-                                    request.uri(uri(path)).timeout(timeout).build(), head -> body(head, events, result))
-                            .handle((response, failure) -> failure != null && result.completeExceptionally(failure));
+                    exchange(request.uri(uri(path)).build(), events, result);
                 }
             } catch (IOException | GeneralSecurityException | RuntimeException | LinkageError e) {
                 result.completeExceptionally(e);
             }
         });
         return result;
+    }
+
+    /** The JDK's timeout of a request is not used, because from Java 26 on it also ends a response that has begun. */
+    private void exchange(
+            HttpRequest request,
+            @Nullable Function<byte[], CompletableFuture<?>> events,
+            CompletableFuture<Response> result)
+            throws GeneralSecurityException, IOException {
+        CompletableFuture<Void> begun = new CompletableFuture<>();
+        CompletableFuture<?> call = client().sendAsync(request, head -> {
+            begun.complete(null);
+            return body(head, events, result);
+        });
+        var unusedEnd = call.handle((response, failure) -> failure != null && result.completeExceptionally(failure));
+        var unusedTimer = begun.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(late -> {
+                    result.completeExceptionally(late);
+                    call.cancel(true);
+                    return null;
+                });
+    }
+
+    public Authority address() {
+        return address;
     }
 
     private URI uri(String path) throws UnknownHostException {
@@ -174,6 +189,7 @@ public final class HttpAgent implements EventStream.Source {
                 HttpClient.Builder builder = HttpClient.newBuilder()
                         .version(HttpClient.Version.HTTP_1_1)
                         .proxy(HttpClient.Builder.NO_PROXY)
+                        .connectTimeout(timeout)
                         .executor(threads);
                 client = (tls == null ? builder : builder.sslContext(tls.context())).build();
                 loadedFiles = files;

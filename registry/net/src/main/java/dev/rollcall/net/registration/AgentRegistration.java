@@ -28,6 +28,7 @@ public final class AgentRegistration {
 
     private final Transport agent;
     private final String id;
+    private final String instances;
     private final String path;
     private boolean throughConsul;
 
@@ -35,7 +36,8 @@ public final class AgentRegistration {
     public AgentRegistration(Transport agent, String service, String id) {
         this.agent = agent;
         this.id = id;
-        this.path = "/v1/services/" + escape(service) + "/instances/" + escape(id);
+        this.instances = "/v1/services/" + escape(service) + "/instances/";
+        this.path = instances + escape(id);
     }
 
     /** Returns an ID that is the same after a restart. The address is empty for that of the agent. */
@@ -72,6 +74,11 @@ public final class AgentRegistration {
         // Consul's API ignores the case of field names.
         String route = throughConsul ? "/v1/agent/check/update/" : path + "/checks/";
         return sendIfKnown("renew", "PUT", route + escape(check), Map.of("status", status, "output", output));
+    }
+
+    /** Sets or ends a part of the override. It takes the label of the instance, because other agents can have the same ID. */
+    public void override(String label, Map<String, Object> part) {
+        agent.send("override " + id, "POST", instances + escape(label) + "/override", part);
     }
 
     /** Returns the path of the request that the process keeps open, so that the agent notices its crash. */

@@ -156,7 +156,7 @@ class JavaLibraryIT {
     }
 
     @Test
-    void onlyKilledAndBlockedInstancesExpire() throws Exception {
+    void onlyKilledInstancesExpire() throws Exception {
         client.register(instance("sick").withTtl(SAFE_TTL)).report(HealthReport.critical("no database"));
         awaitHealth("sick", "critical", "no database");
         AtomicBoolean blocks = new AtomicBoolean();
@@ -175,8 +175,7 @@ class JavaLibraryIT {
                 "the killed instance is gone",
                 50,
                 () -> statuses(agent, "killed").isEmpty());
-        Await.until(
-                "the blocked instance is gone", () -> statuses(agent, "blocked").isEmpty());
+        awaitHealth("blocked", "critical", "the health supplier has not returned in time");
         blocked.close();
 
         assertEquals(List.of("critical"), statuses(agent, "sick"));

@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.agent.process.TestCommands;
 import dev.rollcall.client.Endpoint;
+import dev.rollcall.client.Health;
 import dev.rollcall.client.Instance;
 import dev.rollcall.client.NoEndpointsException;
 import dev.rollcall.client.Registration;
@@ -17,6 +19,8 @@ import dev.rollcall.client.RegistrationException;
 import dev.rollcall.client.Rollcall;
 import dev.rollcall.client.RollcallBuilder;
 import dev.rollcall.client.Subscription;
+import dev.rollcall.client.wire.EventStream;
+import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.net.Authority;
 import dev.rollcall.registry.fixture.Await;
 import java.io.File;
@@ -39,6 +43,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.bouncycastle.asn1.x500.X500Name;
@@ -295,5 +300,70 @@ class JdkClientIT {
 
     private static String address(AgentProcess process) {
         return "127.0.0.1:" + process.clientPort();
+    }
+
+    @Test
+    void anInstanceWithItsOwnAddressMovesToTheNextAgentWithItsOverride() {
+        int port = TestCluster.ports(1).get(0);
+        try (AgentProcess first = new AgentProcess(
+                        "first",
+                        directory,
+                        List.of(
+                                "--name=first",
+                                "--join=" + address(agent),
+                                "--data-dir=" + directory.resolve("first"),
+                                "--listen-client-urls=http://127.0.0.1:" + port));
+                Rollcall both = Rollcall.builder()
+                        .agents("127.0.0.1:" + port, address(agent))
+                        .build()) {
+            first.start();
+            new AgentMonitor(port).awaitReady();
+            Registration registration =
+                    both.register(instance("moving", 1).withAddress("127.0.0.9").withTtl(Duration.ofHours(1)));
+            Subscription moving = client.subscribe("moving");
+            Await.until("it is listed", () -> moving.endpoints().size() == 1);
+            String id = moving.pick().id();
+            assertEquals(
+                    0,
+                    TestCommands.run(
+                            List.of("set", "moving/" + id, "--weight=7", "--for=1h", "--endpoints=" + address(agent)),
+                            Map.of(),
+                            System.out,
+                            System.err));
+            // The second report shows that the response to the first has arrived.
+            for (Health health : List.of(Health.warning(""), Health.passing())) {
+                registration.report(health);
+                Await.until(
+                        "the report has arrived",
+                        () -> moving.pick()
+                                .status()
+                                .equalsIgnoreCase(health.level().name()));
+            }
+            first.kill();
+            Await.until("it has moved", () -> !moving.pick().id().equals(id));
+            moving.endpoints().forEach(endpoint -> assertEquals(7, endpoint.weight()));
+        }
+    }
+
+    @Test
+    void aStreamOutlastsTheTimeoutOfItsRequest() throws Exception {
+        CompletableFuture<String> outcome = new CompletableFuture<>();
+        Runnable cancel = new HttpAgent(
+                        new Authority("127.0.0.1", agent.clientPort()), null, null, Duration.ofSeconds(7))
+                .open("/v1/services/quiet", new EventStream.Sink() {
+                    @Override
+                    public CompletableFuture<?> received(byte[] bytes) {
+                        return CompletableFuture.completedFuture(
+                                new String(bytes, StandardCharsets.UTF_8).equals(":\n\n")
+                                        && outcome.complete("heartbeat"));
+                    }
+
+                    @Override
+                    public void ended(String reason) {
+                        outcome.complete(reason);
+                    }
+                });
+        assertEquals("heartbeat", outcome.get(2, TimeUnit.MINUTES));
+        cancel.run();
     }
 }
