@@ -4,6 +4,10 @@ import dev.rollcall.client.Health;
 import dev.rollcall.client.Instance;
 import dev.rollcall.client.Registration;
 import dev.rollcall.client.Rollcall;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
@@ -28,10 +32,28 @@ final class AutoRegistration implements SmartLifecycle {
     private static final Log LOG = LogFactory.getLog(AutoRegistration.class);
 
     private final Rollcall rollcall;
-    private final LocalInstance local;
+    final LocalInstance local;
     private final ApplicationContext context;
+
+    /** The application may change it before the registration. */
+    final Map<String, String> metadata = new ConcurrentHashMap<>();
+
     private volatile ReadinessState readiness;
+    private volatile boolean paused;
     private volatile @Nullable Registration registration;
+
+    /** The steps of a registration, for Spring Cloud's events. This class works without Spring Cloud. */
+    enum Step {
+        BEFORE_START,
+        AFTER_START,
+        BEFORE_STOP,
+        AFTER_STOP
+    }
+
+    /** A bean that learns of each step. */
+    interface Observer {
+        void reached(Step step);
+    }
 
     AutoRegistration(
             Rollcall rollcall, LocalInstance local, ApplicationContext context, ApplicationAvailability availability) {
@@ -43,15 +65,40 @@ final class AutoRegistration implements SmartLifecycle {
 
     @Override
     public synchronized void start() {
-        Instance instance = local.describe();
-        if (instance == null) {
+        if (isRunning()) {
+            return;
+        }
+        if (local.port() == null) {
             LOG.info(
                     "Not registering with Rollcall: there is no web server, and rollcall.registration.port is not set");
             return;
         }
+        local.meta().forEach(metadata::putIfAbsent);
+        reached(Step.BEFORE_START);
+        Instance instance = Objects.requireNonNull(local.describe(metadata));
         LOG.info("Registering " + instance + " with Rollcall");
         registration = rollcall.register(instance.withHealth(this::health));
         reportReadiness();
+        reached(Step.AFTER_START);
+    }
+
+    private void reached(Step step) {
+        context.getBeansOfType(Observer.class).values().forEach(observer -> observer.reached(step));
+    }
+
+    Optional<Registration> registration() {
+        return Optional.ofNullable(registration);
+    }
+
+    /** A paused instance is also critical, which holds even if its agent loses the drain. */
+    void setPaused(boolean pause) {
+        paused = pause;
+        registration().ifPresent(current -> current.setDrained(pause, pause ? "paused by the application" : ""));
+        reportReadiness();
+    }
+
+    boolean isPaused() {
+        return paused;
     }
 
     /** Deregisters the instance, and blocks for the drain delay. */
@@ -61,7 +108,10 @@ final class AutoRegistration implements SmartLifecycle {
         registration = null;
         if (current != null) {
             LOG.info("Deregistering from Rollcall, and serving requests for the drain delay");
-            current.close();
+            try (current) {
+                reached(Step.BEFORE_STOP);
+            }
+            reached(Step.AFTER_STOP);
         }
     }
 
@@ -91,7 +141,10 @@ final class AutoRegistration implements SmartLifecycle {
     private void reportReadiness() {
         Registration current = registration;
         if (current != null) {
-            current.report(readiness == ReadinessState.ACCEPTING_TRAFFIC ? Health.passing() : refusing());
+            current.report(
+                    paused
+                            ? Health.critical("paused by the application")
+                            : readiness == ReadinessState.ACCEPTING_TRAFFIC ? Health.passing() : refusing());
         }
     }
 

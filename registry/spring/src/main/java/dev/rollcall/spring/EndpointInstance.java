@@ -10,7 +10,7 @@ import org.springframework.cloud.client.DefaultServiceInstance;
 import org.springframework.cloud.client.ServiceInstance;
 
 /** An endpoint as a Spring Cloud instance. */
-sealed class EndpointInstance extends DefaultServiceInstance permits BalancedInstance {
+sealed class EndpointInstance extends DefaultServiceInstance permits BalancedInstance, EndpointInstance.Discovered {
     /** The metadata key of instances that serve HTTPS. Spring Cloud Consul registers the same one. */
     static final String SECURE = "secure";
 
@@ -36,6 +36,33 @@ sealed class EndpointInstance extends DefaultServiceInstance permits BalancedIns
                 .toList();
     }
 
+    /** Like {@link #listOf}, for a discovery client. */
+    static List<ServiceInstance> discovered(String target, Listing<Endpoint> listing) {
+        return listing.items().stream()
+                .<ServiceInstance>map(endpoint -> new Discovered(target, endpoint, listing))
+                .toList();
+    }
+
+    /** An instance that tells its scheme. In a load balancer, that would replace the scheme of {@code https://orders} or {@code lb:ws://orders}. */
+    static final class Discovered extends EndpointInstance {
+        private Discovered(String target, Endpoint endpoint, Listing<Endpoint> source) {
+            super(target, endpoint, source);
+        }
+
+        @Override
+        public String getScheme() {
+            return isSecure() ? "https" : "http";
+        }
+    }
+
+    EndpointInstance withoutScheme() {
+        return new EndpointInstance(getServiceId(), endpoint, source);
+    }
+
+    boolean isIn(Listing<Endpoint> listing) {
+        return listing.items().stream().anyMatch(other -> other.authority().equals(endpoint.authority()));
+    }
+
     /** Returns the listing with this endpoint. It carries the standby past Spring's suppliers to the load balancer. */
     Listing<Endpoint> source() {
         return source;
@@ -53,7 +80,7 @@ sealed class EndpointInstance extends DefaultServiceInstance permits BalancedIns
     }
 
     /** Spring puts the host into URIs as it is, so an IPv6 address needs its brackets. */
-    private static String uriHost(String address) {
+    static String uriHost(String address) {
         return address.contains(":") ? "[" + address + "]" : address;
     }
 

@@ -7,11 +7,13 @@ import java.util.function.Supplier;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.client.discovery.composite.CompositeDiscoveryClient;
 import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClientConfiguration;
+import org.springframework.cloud.loadbalancer.cache.LoadBalancerCacheManager;
 import org.springframework.cloud.loadbalancer.core.DiscoveryClientServiceInstanceListSupplier;
 import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
 import org.springframework.core.env.Environment;
@@ -26,6 +28,17 @@ import org.springframework.core.type.MethodMetadata;
 final class LoadBalancerDefaults implements BeanFactoryPostProcessor {
     @Override
     public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
+        beans.addBeanPostProcessor(new BeanPostProcessor() {
+            @Override
+            public Object postProcessAfterInitialization(Object bean, String name) {
+                return bean instanceof ServiceInstanceListSupplier chain && RefreshedSupplier.isNeededBy(chain)
+                        ? new RefreshedSupplier(
+                                chain,
+                                new Lookups(beans.getBean(Rollcall.class)),
+                                beans.getBeanProvider(LoadBalancerCacheManager.class))
+                        : bean;
+            }
+        });
         Environment environment = beans.getBean(Environment.class);
         RollcallProperties properties = beans.getBean(RollcallProperties.class);
         Supplier<RollcallLoadBalancer> balancer = () -> new RollcallLoadBalancer(

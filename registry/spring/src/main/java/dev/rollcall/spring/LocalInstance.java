@@ -4,7 +4,10 @@ import dev.rollcall.client.Health;
 import dev.rollcall.client.Instance;
 import java.net.InetAddress;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -27,8 +30,8 @@ record LocalInstance(RollcallProperties.Service service, ApplicationContext cont
 
     /** Returns the instance, or null if the application has no port. The web server must have started. */
     @Nullable
-    Instance describe() {
-        Integer port = service.port() != null ? service.port() : serverPort();
+    Instance describe(Map<String, String> meta) {
+        Integer port = port();
         if (port == null) {
             return null;
         }
@@ -36,7 +39,7 @@ record LocalInstance(RollcallProperties.Service service, ApplicationContext cont
         Instance instance = Instance.of(name(), port)
                 .withWeight(service.weight())
                 .withTags(service.tags().toArray(String[]::new))
-                .withMeta(meta(binder))
+                .withMeta(meta)
                 .withTtl(service.ttl())
                 .withDrainDelay(service.drainDelay());
         for (Map.Entry<String, Integer> named : namedPorts().entrySet()) {
@@ -63,7 +66,12 @@ record LocalInstance(RollcallProperties.Service service, ApplicationContext cont
                 : Health.critical("Actuator's readiness group is " + status);
     }
 
-    private String name() {
+    @Nullable
+    Integer port() {
+        return service.port() != null ? service.port() : serverPort();
+    }
+
+    String name() {
         String name = service.name() != null
                 ? service.name()
                 : context.getEnvironment().getProperty("spring.application.name", "");
@@ -100,15 +108,54 @@ record LocalInstance(RollcallProperties.Service service, ApplicationContext cont
         return ports;
     }
 
-    private Map<String, String> meta(Binder binder) {
+    Map<String, String> meta() {
+        Binder binder = Binder.get(context.getEnvironment());
         Map<String, String> meta = new LinkedHashMap<>(service.meta());
         meta.replaceAll((key, value) -> value.strip());
-        // Boot turns TLS on as soon as any property below server.ssl is set.
-        boolean configured = binder.bind("server.ssl", Bindable.mapOf(String.class, Object.class))
-                .isBound();
-        if (binder.bind("server.ssl.enabled", Boolean.class).orElse(configured)) {
+        boolean secure = hasTls(binder, "server.ssl").orElse(false);
+        if (secure) {
             meta.putIfAbsent(EndpointInstance.SECURE, "true");
         }
+        if (context.containsBean("healthEndpoint")) {
+            // Spring Boot Admin also reads these keys with hyphens, and prefers those with dots.
+            management(binder, secure).forEach((key, value) -> {
+                if (!meta.containsKey(key.replace('.', '-'))) {
+                    meta.putIfAbsent(key, value);
+                }
+            });
+        }
         return meta;
+    }
+
+    /** Tells where Actuator is, as far as that differs from {@code /actuator} at the port of the instance. */
+    private Map<String, String> management(Binder binder, boolean secure) {
+        UnaryOperator<String> path =
+                name -> binder.bind(name, String.class).orElse("").strip();
+        Map<String, String> meta = new LinkedHashMap<>();
+        Integer port = namedPorts().get("management");
+        String root = context.containsBean("dispatcherServlet")
+                ? path.apply("server.servlet.context-path") + "/" + path.apply("spring.mvc.servlet.path")
+                : path.apply("spring.webflux.base-path");
+        if (port != null) {
+            root = path.apply("management.server.base-path");
+            meta.put("management.port", port.toString());
+            hasTls(binder, "management.server.ssl")
+                    .filter(own -> own != secure)
+                    .ifPresent(own -> meta.put("management.scheme", own ? "https" : "http"));
+        }
+        String base = binder.bind("management.endpoints.web.base-path", String.class)
+                .orElse("/actuator")
+                .strip();
+        meta.put("management.context-path", ("/" + root + "/" + base).replaceAll("/+", "/"));
+        meta.put("health.path", path.apply("management.endpoints.web.path-mapping.health"));
+        meta.values().removeAll(List.of("", "/actuator"));
+        return meta;
+    }
+
+    /** Boot turns TLS on as soon as any property below the prefix is set. */
+    private static Optional<Boolean> hasTls(Binder binder, String prefix) {
+        return binder.bind(prefix, Bindable.mapOf(String.class, Object.class)).isBound()
+                ? Optional.of(binder.bind(prefix + ".enabled", Boolean.class).orElse(true))
+                : Optional.empty();
     }
 }

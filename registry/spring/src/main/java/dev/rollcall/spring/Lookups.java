@@ -29,7 +29,7 @@ record Lookups(Rollcall rollcall) {
     }
 
     CompletableFuture<List<ServiceInstance>> instances(String target) {
-        return listing(target).thenApply(listing -> EndpointInstance.listOf(target, listing));
+        return listing(target).thenApply(listing -> EndpointInstance.discovered(target, listing));
     }
 
     CompletableFuture<List<String>> services() {

@@ -5,9 +5,9 @@ import dev.rollcall.client.RollcallBuilder;
 import java.io.File;
 import java.nio.file.Path;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
@@ -25,9 +25,12 @@ public class RollcallAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     Rollcall rollcall(RollcallProperties properties, Environment environment) {
+        return builder(properties).zone(properties.effectiveZone(environment)).build();
+    }
+
+    static RollcallBuilder builder(RollcallProperties properties) {
         RollcallBuilder builder = Rollcall.builder()
                 .agents(properties.agents().toArray(String[]::new))
-                .zone(properties.effectiveZone(environment))
                 .firstListTimeout(properties.firstListTimeout())
                 .maxTargets(properties.maxTargets());
         if (properties.token() != null && !properties.token().isBlank()) {
@@ -42,7 +45,7 @@ public class RollcallAutoConfiguration {
         if (properties.cacheDirectory() != null) {
             builder.cacheDirectory(path(properties.cacheDirectory()));
         }
-        return builder.build();
+        return builder;
     }
 
     /** A properties file keeps the blanks at the end of a line. */
@@ -52,7 +55,7 @@ public class RollcallAutoConfiguration {
 
     @Bean
     @ConditionalOnExpression("${rollcall.registration.enabled:true}")
-    @ConditionalOnBooleanProperty(
+    @ConditionalOnProperty(
             name = {"spring.cloud.discovery.enabled", "spring.cloud.service-registry.auto-registration.enabled"},
             matchIfMissing = true)
     AutoRegistration rollcallRegistration(

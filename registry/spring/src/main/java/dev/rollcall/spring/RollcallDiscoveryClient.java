@@ -24,6 +24,10 @@ record RollcallDiscoveryClient(Lookups lookups) implements DiscoveryClient {
         return lookups.services().join();
     }
 
+    /** Lookups work without an agent, from the last lists. */
+    @Override
+    public void probe() {}
+
     @Override
     public int getOrder() {
         return ORDER;

@@ -13,7 +13,7 @@ import org.springframework.core.env.Environment;
  * The {@code rollcall.*} properties. The descriptions below are plain text, because IDEs show them.
  *
  * @param enabled Whether the application uses Rollcall.
- * @param agents Agents as host:port or https://host:port. The instance registers with the first one.
+ * @param agents Agents as host:port or https://host:port. An instance with its own address uses the first one that works.
  * @param token Long-lived token for agents that require authentication.
  * @param caFile PEM file with the CA of the agents. Defaults to the trust store of the JVM.
  * @param certFile PEM file with the client certificate.
@@ -62,7 +62,7 @@ public record RollcallProperties(
      *
      * @param enabled Whether the application registers itself.
      * @param name Name of the service. Defaults to spring.application.name.
-     * @param address Address that clients connect to. Defaults to server.address, or to that of the agent's host.
+     * @param address Address that clients connect to. Defaults to server.address, or to that of this host.
      * @param wanAddress Host or host:port that clients at other sites connect to.
      * @param port Port that clients connect to. Defaults to that of the embedded web server.
      * @param ports Further ports by name.

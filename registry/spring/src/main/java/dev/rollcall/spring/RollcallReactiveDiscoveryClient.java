@@ -1,12 +1,20 @@
 package dev.rollcall.spring;
 
+import dev.rollcall.net.text.Labels;
+import java.util.regex.Pattern;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Spring Cloud's reactive view of Rollcall. Each subscriber gets the list that is current when it subscribes. */
-record RollcallReactiveDiscoveryClient(Lookups lookups) implements ReactiveDiscoveryClient {
+/**
+ * Spring Cloud's reactive view of Rollcall. Each subscriber gets the list that is current when it subscribes.
+ *
+ * @param forLocator whether a gateway makes a URI, a path pattern and a regular expression of each name. One invalid name fails all
+ *     its routes, so such a service is listed by its label
+ */
+record RollcallReactiveDiscoveryClient(Lookups lookups, boolean forLocator) implements ReactiveDiscoveryClient {
+    private static final Pattern PLAIN_NAME = Pattern.compile("\\w[\\w.-]*");
 
     @Override
     public String description() {
@@ -20,7 +28,14 @@ record RollcallReactiveDiscoveryClient(Lookups lookups) implements ReactiveDisco
 
     @Override
     public Flux<String> getServices() {
-        return Mono.fromFuture(lookups::services).flatMapMany(Flux::fromIterable);
+        return Mono.fromFuture(lookups::services)
+                .flatMapMany(Flux::fromIterable)
+                .map(name -> !forLocator || PLAIN_NAME.matcher(name).matches() ? name : Labels.of(name));
+    }
+
+    @Override
+    public Mono<Void> reactiveProbe() {
+        return Mono.empty();
     }
 
     @Override

@@ -5,10 +5,10 @@ import java.util.function.Supplier;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.cloud.client.loadbalancer.LoadBalancerClient;
 import org.springframework.cloud.client.loadbalancer.reactive.LoadBalancerClientRequestTransformer;
 import org.springframework.cloud.client.loadbalancer.reactive.ReactorLoadBalancerExchangeFilterFunction;
@@ -51,9 +51,9 @@ public class RollcallRetryAutoConfiguration {
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(WebClient.class)
-    @ConditionalOnBooleanProperty(
+    @ConditionalOnProperty(
             name = "spring.cloud.loadbalancer.retry.enabled",
-            havingValue = false,
+            havingValue = "false",
             matchIfMissing = true)
     static class WebClients {
         @Bean

@@ -122,6 +122,18 @@ final class Fixture {
         awaitListed(service, port);
     }
 
+    /** Consul's API takes any name. */
+    void registerByConsul(String name, int port) throws Exception {
+        assertEquals(
+                200,
+                send(
+                                "PUT",
+                                agent.clientPort(),
+                                "/v1/agent/service/register",
+                                "{\"Name\":\"" + name + "\",\"Port\":" + port + "}")
+                        .statusCode());
+    }
+
     void link(String site, Fixture other) throws Exception {
         AgentProcess.Result result = AgentProcess.command(
                 AgentProcess.currentJar(),
