@@ -32,6 +32,8 @@ spec:
           # The service starts when the agent runs, even if the voters are not available.
           startupProbe: { httpGet: { path: /livez, port: 2381 }, periodSeconds: 1, failureThreshold: 120 }
           livenessProbe: { httpGet: { path: /livez, port: 2381 }, timeoutSeconds: 5, failureThreshold: 6 }
+          # A new pod is ready once the registry lists it, and then stays ready.
+          readinessProbe: { httpGet: { path: "/livez?listed=30s", port: 2381 }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 30 }
           lifecycle:
             preStop:
               exec:

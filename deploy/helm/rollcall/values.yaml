@@ -67,6 +67,8 @@ injection:
   resources: {}
   # Time between the drain of a pod and the SIGTERM of its containers.
   drainSeconds: 5
+  # How long a healthy new pod waits for the store before it becomes ready unlisted. With never, a rollout stops without a quorum.
+  listingTimeout: 30s
   # More flags of the agents, as variables.
   environment: {}
 
@@ -86,6 +88,8 @@ backups:
   keep: 6
   # A PersistentVolumeClaim with ReadWriteMany. Without it, the backups are on the data volume, and are lost with it.
   existingClaim: ""
+  # The path of a backup in the pods. While it is set, the voters are stopped, and Jobs replace their stores: see docs/kubernetes.md.
+  restore: ""
 
 # PodMonitors of the Prometheus Operator for voters, sidecars and the sync.
 monitors:

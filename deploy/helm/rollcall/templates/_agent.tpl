@@ -8,7 +8,7 @@ An agent beside a service, as a native sidecar. "rollcall.inject" derives it fro
 With "certificates" true, the pod needs a volume "rollcall-certificates" with the files ca.crt, agent.crt and agent.key.
 With a "user", it needs a volume "rollcall-password" with the file "password".
 "environment" is a dictionary of more variables, and "volumeMounts" a list of more mounts.
-"native" and "resources" are like the values of those names below "injection".
+"native", "resources" and "listingTimeout" are like the values of those names below "injection".
 */}}
 {{- define "rollcall.agent" -}}
 {{- $native := include "rollcall.isNative" . -}}
@@ -44,6 +44,8 @@ With a "user", it needs a volume "rollcall-password" with the file "password".
   # The service starts when the agent runs, even if the voters are not available.
   startupProbe: { httpGet: { path: /livez, port: 2381 }, periodSeconds: 1, failureThreshold: 120 }
   livenessProbe: { httpGet: { path: /livez, port: 2381 }, timeoutSeconds: 5, failureThreshold: 6 }
+  # A new pod is ready once the registry lists it, and then stays ready.
+  readinessProbe: { httpGet: { path: "/livez?listed={{ .listingTimeout | default "30s" }}", port: 2381 }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 30 }
   {{- /* An HTTP hook would have to accept drains from the network, because the kubelet has no credentials. */}}
   lifecycle:
     preStop:

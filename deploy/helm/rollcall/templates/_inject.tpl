@@ -100,7 +100,7 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
 {{- end }}
 {{- end }}
 
-{{/* Sets "args". */}}
+{{/* Sets "args", and a "note" if a probe is left out. */}}
 {{- define "rollcall.inject.checks" }}
 {{- $checks := list }}
 {{- $options := list }}
@@ -125,6 +125,8 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
       {{- $checks = append $checks $url }}
       {{- $covered = or $covered (has $.port .covers) }}
       {{- $timeout = max $timeout .probe.timeoutSeconds }}
+    {{- else }}
+      {{- $_ := set $ "note" $.sidecar.headersNote }}
     {{- end }}
   {{- end }}
   {{- if and .isTcp (not $covered) }}{{ $checks = append $checks (printf "tcp://[$(POD_IP)]:%d" .port) }}{{ end }}
@@ -135,9 +137,15 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
         (printf "--check-rise=%d" (min 100 ($timing.successThreshold | default 1))) }}
   {{- $fall := min 100 ($timing.failureThreshold | default 3) }}
   {{- if ne $fall 3 }}{{ $options = append $options (printf "--check-fall=%d" $fall) }}{{ end }}
+  {{- $named := not $http }}
+  {{- range $http.httpHeaders }}{{ $named = or $named (eq (lower .name) "user-agent") }}{{ end }}
+  {{- if not $named }}{{ $options = append $options (print "--check-header=User-Agent: " .sidecar.userAgent) }}{{ end }}
   {{- range $http.httpHeaders }}
     {{- $options = append $options (printf "--check-header=%s: %s" .name (get . "value") | replace "$" "$$") }}
   {{- end }}
+{{- end }}
+{{- range .containers }}
+  {{- if and $.port (not $.given.check) (.readinessProbe).exec }}{{ $_ := set $ "note" $.sidecar.execNote }}{{ end }}
 {{- end }}
 {{- $args := list "agent" }}
 {{- range $checks }}{{ $args = append $args (print "--check=" .) }}{{ end }}
@@ -197,9 +205,28 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
 
 {{- define "rollcall.inject.resources" }}
 {{- $resources := .sidecar.container.resources }}
+{{- $shared := or (.pod.spec.resources).requests (.pod.spec.resources).limits }}
+{{- $limited := not $shared }}
+{{- $guaranteed := $limited }}
+{{- range concat .pod.spec.containers (.pod.spec.initContainers | default list) }}
+  {{- $limits := (.resources).limits | default dict }}
+  {{- $requests := merge (dict) ((.resources).requests | default dict) $limits }}
+  {{- $limited = and $limited (hasKey $limits "cpu") }}
+  {{- range list "cpu" "memory" }}
+    {{- $same := eq (include "rollcall.quantity" (get $limits .)) (include "rollcall.quantity" (get $requests .)) }}
+    {{- $guaranteed = and $guaranteed (hasKey $limits .) $same }}
+  {{- end }}
+{{- end }}
 {{- range $name := list "memory" "cpu" }}
   {{- with get $.given (print $name "-request") }}{{ $_ := set $resources.requests $name . }}{{ end }}
   {{- with get $.given (print $name "-limit") }}{{ $_ := set $resources.limits $name . }}{{ end }}
+  {{- if and $limited (eq $name "cpu") (not $resources.limits.cpu) }}
+    {{- $small := lt (include "rollcall.quantity" $resources.requests.cpu | float64) (include "rollcall.quantity" $.sidecar.cpuLimit | float64) }}
+    {{- $_ := set $resources.limits "cpu" (ternary $.sidecar.cpuLimit $resources.requests.cpu $small) }}
+  {{- end }}
+  {{- if and (or $shared $guaranteed) (not (get $.given (print $name "-request"))) }}
+    {{- $_ := set $resources.requests $name (ternary (get $resources.limits $name) "0" $guaranteed) }}
+  {{- end }}
   {{- with get $resources.limits $name }}
     {{- $limit := include "rollcall.quantity" . | float64 }}
     {{- if and (eq $name "memory") (lt $limit (include "rollcall.quantity" $.sidecar.minMemory | float64)) }}
@@ -225,6 +252,7 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
 {{- if .port }}
   {{- $_ := merge $settings (dict "ROLLCALL_APP_NAME" .service "ROLLCALL_APP_ADDRESS" "$(POD_IP)" "ROLLCALL_APP_PORT" (prepend .namedPorts .port | join ",")) }}
 {{- end }}
+{{- with .note }}{{ $_ := set $settings "ROLLCALL_STATUS_NOTE" . }}{{ end }}
 {{- if .certificates }}{{ $_ := set $settings "ROLLCALL_CERTS_DIR" "/certificates" }}{{ end }}
 {{- if .user }}{{ $_ := merge $settings (dict "ROLLCALL_AGENT_USER" .user "ROLLCALL_AGENT_PASSWORD_FILE" "/password/password") }}{{ end }}
 {{- range $name, $value := .given }}
@@ -248,6 +276,8 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
 {{- $_ := mergeOverwrite $container (dict "args" .args "env" $env "ports" $ports "volumeMounts" $mounts) }}
 {{- $_ = set $container.startupProbe.httpGet "port" .metricsPort }}
 {{- $_ = set $container.livenessProbe.httpGet "port" .metricsPort }}
+{{- $_ = set $container.readinessProbe.httpGet "port" .metricsPort }}
+{{- $_ = set $container.readinessProbe.httpGet "path" (print "/livez?listed=" (get .given "listing-timeout" | default .sidecar.listingTimeout)) }}
 {{- end }}
 
 {{/* Adds the container, the hooks, the volumes and the Secrets of the image to the pod. */}}

@@ -135,7 +135,7 @@ A variable is evaluated when it is used, so those after "malformed" can rely on 
         .orValue('rollcall.dev/secret' in variables.given ? variables.service : ''))
 {{- range $kind := list "request" "limit" }}
 {{- $defaults := get $sidecar.container.resources (print $kind "s") }}
-- name: {{ $kind }}s
+- name: {{ $kind }}sGiven
   expression: >-
     {
       {{- range $name := keys $defaults | concat (list "cpu" "memory") | uniq | sortAlpha }}
@@ -144,6 +144,31 @@ A variable is evaluated when it is used, so those after "malformed" can rely on 
       {{- end }}
     }
 {{- end }}
+# The agent keeps the class of a guaranteed pod, and has a CPU limit if all others have. It shares pod-level resources.
+- name: shared
+  expression: size(variables.spec.?resources.?requests.orValue({})) + size(variables.spec.?resources.?limits.orValue({})) > 0
+- name: limited
+  expression: "!variables.shared && variables.allContainers.all(c, c.?resources.?limits.?cpu.hasValue())"
+- name: guaranteed
+  expression: >-
+    variables.limited && variables.allContainers.all(c, ['cpu', 'memory'].all(name, name in c.resources.limits
+      && quantity(string(c.resources.?requests[?name].orValue(c.resources.limits[name]))) == quantity(string(c.resources.limits[name]))))
+- name: limits
+  expression: >-
+    {
+      {{- range $name := keys $sidecar.container.resources.limits | sortAlpha }}
+      {{- if ne $name "cpu" }}
+      '{{ $name }}': variables.limitsGiven['{{ $name }}'],
+      {{- end }}
+      {{- end }}
+      ?'cpu': variables.limitsGiven.?cpu.or(!variables.limited ? optional.none() : optional.of(
+        quantity(variables.requestsGiven.cpu).isLessThan(quantity('{{ $sidecar.cpuLimit }}')) ? '{{ $sidecar.cpuLimit }}' : variables.requestsGiven.cpu))
+    }
+- name: requests
+  expression: >-
+    variables.requestsGiven.transformMap(name, given,
+      !(name in ['cpu', 'memory']) || 'rollcall.dev/' + name + '-request' in variables.given ? given
+      : variables.shared ? '0' : variables.guaranteed ? variables.limits[name] : given)
 - name: drainSeconds
   expression: "variables.port == 0 ? 0 : int(variables.given[?'rollcall.dev/drain-seconds'].orValue('{{ $sidecar.drainSeconds }}'))"
 

@@ -36,9 +36,15 @@ env:
 {{- /* The variables that depend on the pod, in their order. */}}
 settings: [ROLLCALL_LISTEN_CLIENT_URLS, ROLLCALL_ENDPOINTS, ROLLCALL_LISTEN_METRICS_URLS, ROLLCALL_CERTS_DIR, ROLLCALL_AGENT_USER,
   ROLLCALL_AGENT_PASSWORD_FILE, ROLLCALL_ZONE, ROLLCALL_APP_NAME, ROLLCALL_APP_ADDRESS, ROLLCALL_APP_PORT, ROLLCALL_APP_TAGS,
-  ROLLCALL_APP_META, ROLLCALL_APP_WEIGHT, ROLLCALL_APP_TTL]
+  ROLLCALL_APP_META, ROLLCALL_APP_WEIGHT, ROLLCALL_APP_TTL, ROLLCALL_STATUS_NOTE]
 drainSeconds: {{ dig "drainSeconds" 5 $values | int | quote }}
 minMemory: {{ $minMiB }}Mi
+listingTimeout: {{ $values.listingTimeout | default "30s" }}
+{{- /* For pods in which each container has a limit, which their class or a quota may require. */}}
+cpuLimit: {{ ternary "250m" "100m" (not (include "rollcall.isNative" $agent)) }}
+userAgent: kube-probe/{{ .Capabilities.KubeVersion.Major }}.{{ .Capabilities.KubeVersion.Minor }}
+execNote: "the agent cannot run the exec probe, so the pod may not be ready: set the annotation rollcall.dev/check"
+headersNote: "the agent leaves out a probe with other headers, so the pod may not be ready: set the annotation rollcall.dev/check"
 agentPorts: [2379, 12379, 22379, 23379]
 metricsPorts: [2381, 12381, 22381, 23381]
 certificates: {{ include "rollcall.agentCertificates" . | fromYaml | toJson }}
@@ -65,6 +71,7 @@ annotations:
     pattern: '(tcp|tls)://{{ $address }}|https?://{{ $address }}(/[!-~]*)?|grpcs?://{{ $address }}(/[!-~]{0,512})?|ttl:[1-9][0-9]{0,3}[smh]'
     use: 'a check such as http://:8080/ready, tcp://:8080, grpc://localhost:9090/NAME or ttl:30s'
   drain-seconds: { pattern: '0|[1-9][0-9]{0,3}', use: a number from 0 to 9999 }
+  listing-timeout: { pattern: 'never|[0-9]{1,4}[smh]', use: 'a time such as 30s, or never' }
   user: { pattern: '[A-Za-z0-9@_][A-Za-z0-9@._-]*', use: the name of a user }
   secret: &secret { pattern: '{{ $label }}(\.{{ $label }})*', use: the name of a Secret }
   certificates: *secret

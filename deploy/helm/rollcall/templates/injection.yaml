@@ -61,6 +61,8 @@ spec:
             '--check-timeout=' + string([3600, variables.usedProbes.map(p, int(p.probe.timeoutSeconds)).max()].min()) + 's',
             '--check-rise=' + string([100, int(timing.successThreshold)].min())]
           + (timing.failureThreshold == 3 ? [] : ['--check-fall=' + string([100, int(timing.failureThreshold)].min())])
+          + (variables.usedProbes.exists(p, has(p.probe.httpGet)) && !variables.headers.exists(h, h.name.lowerAscii() == 'user-agent')
+            ? ['--check-header=User-Agent: {{ $sidecar.userAgent }}'] : [])
           + variables.headers.map(h, ('--check-header=' + h.name + ': ' + h.value).replace('$', '$$'))).orValue([])
     - name: certificates
       expression: >-
@@ -76,6 +78,9 @@ spec:
           'ROLLCALL_APP_ADDRESS': '$(POD_IP)',
           'ROLLCALL_APP_PORT': ([string(variables.port)] + variables.names.map(name,
             string(name) + '=' + string(variables.tcp.filter(p, p.?name.orValue('') == name)[0].containerPort))).join(','),
+          'ROLLCALL_STATUS_NOTE': variables.port == 0 || variables.check != '' ? ''
+            : variables.containers.exists(c, c.?readinessProbe.?exec.hasValue()) ? '{{ $sidecar.execNote }}'
+            : size(variables.usedProbes) < size(variables.probes) ? '{{ $sidecar.headersNote }}' : '',
           'ROLLCALL_CERTS_DIR': variables.certificates == '' ? '' : '/certificates',
           'ROLLCALL_AGENT_USER': string(variables.user),
           'ROLLCALL_AGENT_PASSWORD_FILE': variables.user == '' ? '' : '/password/password',
@@ -129,6 +134,9 @@ spec:
             JSONPatch{op: 'add', path: '/spec/initContainers/0/ports', value: variables.ports},
             JSONPatch{op: 'add', path: '/spec/initContainers/0/startupProbe/httpGet/port', value: variables.metricsPort},
             JSONPatch{op: 'add', path: '/spec/initContainers/0/livenessProbe/httpGet/port', value: variables.metricsPort},
+            JSONPatch{op: 'add', path: '/spec/initContainers/0/readinessProbe/httpGet/port', value: variables.metricsPort},
+            JSONPatch{op: 'add', path: '/spec/initContainers/0/readinessProbe/httpGet/path',
+              value: '/livez?listed=' + variables.given[?'rollcall.dev/listing-timeout'].orValue('{{ $sidecar.listingTimeout }}')},
             JSONPatch{op: 'add', path: '/spec/initContainers/0/resources/requests', value: variables.requests},
             JSONPatch{op: 'add', path: '/spec/initContainers/0/resources/limits', value: variables.limits},
             JSONPatch{op: 'add', path: '/spec/initContainers/0/volumeMounts', value: variables.volumes.map(v,

@@ -31,7 +31,7 @@ metadata:
     {{- include "rollcall.labels" . | nindent 4 }}
 spec:
   serviceName: {{ include "rollcall.name" . }}-peers
-  replicas: {{ .Values.voters }}
+  replicas: {{ ternary .Values.voters 0 (not $backups.restore) }}
   # A voter is ready when it has a leader, so the first ones must start together.
   podManagementPolicy: Parallel
   selector:

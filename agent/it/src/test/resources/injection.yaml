@@ -23,7 +23,8 @@ an HTTPS probe with a named port, headers and thresholds:
           failureThreshold: 1000000
   env: { ROLLCALL_APP_PORT: "8080,http=8080,admin=8443" }
   args: ["--check=https://[10.9.1.2]:8443/ready?a=1,2&b=$(POD_IP)%20c", --check-status=200-399, --check-tls-verify=false, --check-interval=4s,
-    --check-timeout=3s, --check-rise=2, --check-fall=100, '--check-header=Accept: a, "$(POD_IP)"', "--check-header=E: "]
+    --check-timeout=3s, --check-rise=2, --check-fall=100, "--check-header=User-Agent: kube-probe/1.34",
+    '--check-header=Accept: a, "$(POD_IP)"', "--check-header=E: "]
 a gRPC probe and no declared port:
   spec: { containers: [{ readinessProbe: { grpc: { port: 9090, service: a.B } } }] }
   env: { ROLLCALL_APP_PORT: "9090" }
@@ -39,7 +40,7 @@ several containers:
       - { name: other, readinessProbe: { httpGet: { port: 83, httpHeaders: [{ name: A, value: b }] } } }
   env: { ROLLCALL_APP_PORT: "80,http=80" }
   args: ["--check=http://[10.9.1.2]:81/", "--check=grpc://[10.9.1.2]:82/", "--check=tcp://[10.9.1.2]:80", --check-status=200-399,
-    --check-interval=10s, --check-timeout=7s, --check-rise=1]
+    --check-interval=10s, --check-timeout=7s, --check-rise=1, "--check-header=User-Agent: kube-probe/1.34"]
   stored:
     /initContainers/1/name: migrate
     /initContainers/0/livenessProbe/httpGet/port: 12381
@@ -51,7 +52,7 @@ two probes with the same headers:
       - { name: a, readinessProbe: { httpGet: { port: 80, host: localhost, httpHeaders: [{ name: A, value: b }] } } }
       - { name: b, readinessProbe: { httpGet: { port: 81, httpHeaders: [{ name: A, value: b }] } } }
   args: ["--check=http://localhost:80/", "--check=http://[10.9.1.2]:81/", --check-status=200-399, --check-interval=10s, --check-timeout=1s,
-    --check-rise=1, "--check-header=A: b"]
+    --check-rise=1, "--check-header=User-Agent: kube-probe/1.34", "--check-header=A: b"]
 a chosen container and port:
   given: { container: b, port: two }
   spec:
@@ -74,11 +75,28 @@ UDP with a probe:
 an exec probe:
   spec: &exec { containers: [{ ports: [{ containerPort: 80 }], readinessProbe: { exec: { command: [x] } } }] }
   args: []
+  env: { ROLLCALL_STATUS_NOTE: "the agent cannot run the exec probe, so the pod may not be ready: set the annotation rollcall.dev/check" }
   warns: exec probe
 an exec probe and a check:
   given: { check: "http://:80/$(POD_IP)" }
   spec: *exec
   args: ["--check=http://[10.9.1.2]:80/$(POD_IP)", --check-status=200-399]
+an own User-Agent, and a strict wait:
+  given: { listing-timeout: never }
+  spec: { containers: [{ readinessProbe: { httpGet: { port: 2381, httpHeaders: [{ name: user-agent, value: a }] } } }] }
+  args: ["--check=http://[10.9.1.2]:2381/", --check-status=200-399, --check-interval=10s, --check-timeout=1s, --check-rise=1, "--check-header=user-agent: a"]
+  stored: { /initContainers/0/readinessProbe/httpGet: { path: "/livez?listed=never", port: 12381, scheme: HTTP } }
+a guaranteed pod:
+  spec: { containers: [{ ports: [{ containerPort: 80 }], resources: { requests: { cpu: 1000m }, limits: { cpu: 1, memory: 1Gi } } }] }
+  stored: { /initContainers/0/resources: { requests: { cpu: 250m, memory: 256Mi }, limits: { cpu: 250m, memory: 256Mi } } }
+a limit of CPU, as a quota requires:
+  spec: { containers: [{ ports: [{ containerPort: 80 }], resources: { requests: { cpu: 100m }, limits: { cpu: 1 } } }] }
+  stored: { /initContainers/0/resources: { requests: { cpu: 20m, memory: 128Mi }, limits: { cpu: 250m, memory: 256Mi } } }
+pod-level resources that the containers use up:
+  spec:
+    resources: &all { requests: { cpu: 100m, memory: 200Mi }, limits: { cpu: 100m, memory: 200Mi } }
+    containers: [{ ports: [{ containerPort: 80 }], resources: *all }]
+  stored: { /initContainers/0/resources/requests: { cpu: "0", memory: "0" } }
 an own hook:
   spec: { containers: [{ ports: [{ containerPort: 80 }], lifecycle: { preStop: { exec: { command: [x] } } } }] }
   stored: { /containers/0/lifecycle/preStop: { exec: { command: [x] } }, /terminationGracePeriodSeconds: 30 }

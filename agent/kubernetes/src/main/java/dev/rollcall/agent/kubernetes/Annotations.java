@@ -2,6 +2,7 @@ package dev.rollcall.agent.kubernetes;
 
 import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Target;
@@ -9,6 +10,7 @@ import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.Service;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -82,6 +84,26 @@ record Annotations(
             }
         }
         return "";
+    }
+
+    /** Whether the annotation that asks for anything may be there under a wrong name. */
+    static boolean isMisspelt(ObjectMeta meta) {
+        Set<String> keys = meta.getAnnotations().keySet();
+        return !keys.contains(REGISTER)
+                && !keys.contains(TARGET)
+                && (keys.stream().anyMatch(key -> key.startsWith(PREFIX) && !OF_REGISTER.contains(key))
+                        || meta.getLabels().containsKey(REGISTER)
+                        || meta.getLabels().containsKey(TARGET));
+    }
+
+    /** Returns the annotations with which an instance was registered. */
+    static Annotations of(Instance stored, List<String> sharedWith) {
+        String port = stored.ports().entrySet().stream()
+                .filter(named -> named.getValue() == stored.port())
+                .map(Map.Entry::getKey)
+                .findFirst()
+                .orElse("");
+        return new Annotations(stored.registeredName(), port, stored.tags(), stored.weight(), sharedWith, List.of());
     }
 
     /** Returns the label of {@link #name}, or an empty text. */

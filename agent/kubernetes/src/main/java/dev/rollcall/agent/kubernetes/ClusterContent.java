@@ -76,7 +76,7 @@ final class ClusterContent {
             set(new Watched(service, before.slices()));
             before.slices().values().forEach(held -> put(service, held.slice()));
         }
-        return service.registers() && !before.service().registers();
+        return service.needsSlices() && !before.service().needsSlices();
     }
 
     /** Half of the room is kept for namespaces that have few Services. */
@@ -103,7 +103,7 @@ final class ClusterContent {
 
     private void put(KubeService service, Slice slice) {
         String key = budgetKey(service.namespace(), slice.name());
-        if (!service.registers() && !slice.manager().equals(options.manager())) {
+        if (!service.needsSlices() && !slice.manager().equals(options.manager())) {
             remove(key);
             return;
         }

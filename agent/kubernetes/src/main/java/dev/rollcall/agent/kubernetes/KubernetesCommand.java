@@ -1,6 +1,7 @@
 package dev.rollcall.agent.kubernetes;
 
 import dev.rollcall.agent.base.GoDuration;
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.cli.ExternalCommand;
 import dev.rollcall.agent.cli.RemoteCommand;
 import dev.rollcall.net.Authority;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -46,7 +48,8 @@ public final class KubernetesCommand implements ExternalCommand {
         @Option(
                 names = "--namespaces",
                 paramLabel = "NAME,..",
-                split = ",",
+                split = Values.COMMA,
+                splitSynopsisLabel = ",",
                 hideParamSyntax = true,
                 description = "only these namespaces (default: all)")
         private List<String> namespaces = List.of();
@@ -94,7 +97,9 @@ public final class KubernetesCommand implements ExternalCommand {
                     ? null
                     : parse("--listen: ", () -> Authority.parse(given).requirePort());
             int maxEndpoints = (int) (Runtime.getRuntime().maxMemory() / ENDPOINT_BYTES);
-            SyncOptions options = new SyncOptions(cluster, scope, direction, expiry, maxEndpoints);
+            boolean hasUser = Stream.of("--user", "--token", "--cert")
+                    .anyMatch(name -> spec().findOption(name).getValue() != null);
+            SyncOptions options = new SyncOptions(cluster, scope, direction, expiry, maxEndpoints, hasUser);
             try {
                 SyncProcess.run(options, kubeconfig, address, this::lastingBackend);
             } catch (IllegalArgumentException invalid) {

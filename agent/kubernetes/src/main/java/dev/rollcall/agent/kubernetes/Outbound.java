@@ -92,21 +92,22 @@ final class Outbound {
 
     private Future<?> reconcile(String key) {
         Followed followed = services.get(key);
-        if (followed == null) {
+        if (followed == null || followed.service.kept().contains(SyncOptions.Direction.out)) {
             return Future.succeededFuture();
         }
         List<Target> target = followed.service.asked().target();
         if (target.isEmpty()) {
             return write(followed, List.of());
         }
-        if (followed.subscription == null) {
-            followed.subscription =
-                    Targets.OF_PROCESS.subscribe(target, table::subscribe, (chosen, view, reset) -> queue.add(key));
-        }
         if (!table.ready().succeeded() || table.isOutdated()) {
             return Future.failedFuture(new ReconcileQueue.Outdated());
         }
-        return Targets.find(target, table::find)
+        List<Target> ordered = options.hasUser() ? Targets.ownersFirst(target, table.directory()) : target;
+        if (followed.subscription == null) {
+            followed.subscription =
+                    Targets.OF_PROCESS.subscribe(ordered, table::subscribe, (chosen, view, reset) -> queue.add(key));
+        }
+        return Targets.find(ordered, table::find)
                 .compose(found -> target.equals(followed.service.asked().target())
                         ? plan(followed, found)
                         : Future.succeededFuture());

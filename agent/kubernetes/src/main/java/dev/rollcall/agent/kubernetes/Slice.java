@@ -56,13 +56,14 @@ record Slice(
 
     /** @param hostname in a slice of the sync, the label of the host name that has this address */
     record Member(String address, Status status, String zone, String pod, String node, String hostname) {
-        /** A terminating pod can be ready, if its Service publishes all addresses. An unknown readiness counts as ready. */
+        /** Each pod is ready if its Service publishes all addresses, so {@code serving} decides. An unknown readiness counts as ready. */
         static Member of(Endpoint endpoint) {
             EndpointConditions conditions =
                     Objects.requireNonNullElseGet(endpoint.getConditions(), EndpointConditions::new);
+            Boolean serving = conditions.getServing() == null ? conditions.getReady() : conditions.getServing();
             Status status = Boolean.TRUE.equals(conditions.getTerminating())
                     ? Status.DRAINING
-                    : Boolean.FALSE.equals(conditions.getReady()) ? Status.CRITICAL : Status.PASSING;
+                    : Boolean.FALSE.equals(serving) ? Status.CRITICAL : Status.PASSING;
             var target = endpoint.getTargetRef();
             String pod = target == null ? "" : text(target.getName());
             String address = endpoint.getAddresses().get(0);

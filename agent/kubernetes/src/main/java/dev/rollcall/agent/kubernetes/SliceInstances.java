@@ -22,6 +22,7 @@ import java.util.stream.Stream;
  */
 record SliceInstances(Slice slice, List<Instance> instances, String problem) {
     private static final String NAMESPACE = "kubernetes-namespace";
+    private static final String SERVICE = "kubernetes-service";
 
     /** With it, a split tells pods from machines. */
     private static final String TAG = "kubernetes";
@@ -68,6 +69,11 @@ record SliceInstances(Slice slice, List<Instance> instances, String problem) {
         return new SliceInstances(slice, instances, problem);
     }
 
+    /** Returns the {@link KubeService#key} that an instance comes from. */
+    static String serviceOf(Instance instance) {
+        return namespaceOf(instance) + "/" + instance.meta().get(SERVICE);
+    }
+
     static String namespaceOf(Instance instance) {
         return instance.meta().getOrDefault(NAMESPACE, "");
     }
@@ -96,7 +102,7 @@ record SliceInstances(Slice slice, List<Instance> instances, String problem) {
                 InstanceDetails.NONE.withAttributes(names.withPorts(ports)).withReason(reason);
         Map<String, String> meta = new TreeMap<>();
         meta.put(NAMESPACE, service.namespace());
-        meta.put("kubernetes-service", service.name());
+        meta.put(SERVICE, service.name());
         meta.put("kubernetes-node", member.node());
         meta.values().remove("");
         Stream<String> tags = Stream.concat(Stream.of(TAG), asked.tags().stream());

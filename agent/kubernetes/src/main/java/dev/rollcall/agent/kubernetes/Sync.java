@@ -25,6 +25,7 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
     private final EventLoopExecutor loop;
     private final Map<String, Watched> services = new HashMap<>();
     private final Map<String, Claims> claims = new HashMap<>();
+    private final String cluster;
     private final Importer importer;
     private final Problems problems;
     private final SyncStatus status;
@@ -34,6 +35,7 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
     /** Starts to follow the store. */
     Sync(EventLoopExecutor loop, KubernetesClient client, KeyValue store, SyncOptions options) {
         this.loop = loop;
+        this.cluster = options.cluster();
         String replica = Objects.requireNonNullElse(System.getenv("HOSTNAME"), "sync");
         this.importer = new Importer(
                 loop, store, new Importer.Options(options.cluster(), replica, options.expireAfter()), this);
@@ -89,7 +91,15 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
         loop.run(() -> status.setKubernetesProblem(reason));
     }
 
-    private void apply(String key, Watched watched) {
+    private void apply(String key, Watched given) {
+        Watched earlier = services.get(key);
+        boolean inherits = given.service().keepsInstances()
+                && earlier != null
+                && earlier.service().registers()
+                && earlier.service().uid().equals(given.service().uid());
+        Watched watched = inherits
+                ? given.asking(Objects.requireNonNull(earlier).service().asked(), cluster)
+                : given;
         Watched before = watched.isEmpty() ? services.remove(key) : services.put(key, watched);
         String name = watched.service().asked().label();
         String former = before == null ? "" : before.service().asked().label();
@@ -132,6 +142,7 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
     @Override
     public Collection<Instance> instancesOf(String service, Stream<Instance> stored) {
         List<Instance> known = stored.toList();
+        known.forEach(this::recoverAnnotations);
         List<Instance> wanted = known.stream()
                 .filter(one -> status.isDenied(SliceInstances.namespaceOf(one)))
                 .map(one -> one.withDetails(one.details().withReason(UNREADABLE)))
@@ -146,6 +157,17 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
             wanted.addAll(asking.instances());
         }
         return wanted;
+    }
+
+    /** If the annotations of a Service are wrong at the start of the sync, its stored instances tell the last valid ones. */
+    private void recoverAnnotations(Instance stored) {
+        String key = SliceInstances.serviceOf(stored);
+        Watched watched = services.get(key);
+        if (watched != null && watched.service().keepsInstances()) {
+            String note = importer.notes().get(stored.service());
+            List<String> sharedWith = note == null ? List.of() : List.of(note.split(",", -1));
+            apply(key, watched.asking(Annotations.of(stored, sharedWith), cluster));
+        }
     }
 
     @Override

@@ -9,7 +9,12 @@ import java.util.List;
  * @param maxEndpoints of all Services that opt in
  */
 record SyncOptions(
-        String cluster, List<String> namespaces, Direction direction, Duration expireAfter, int maxEndpoints) {
+        String cluster,
+        List<String> namespaces,
+        Direction direction,
+        Duration expireAfter,
+        int maxEndpoints,
+        boolean hasUser) {
     /** As seen from Rollcall. */
     enum Direction {
         both,

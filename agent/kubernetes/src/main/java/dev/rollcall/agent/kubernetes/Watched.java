@@ -1,6 +1,7 @@
 package dev.rollcall.agent.kubernetes;
 
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -14,6 +15,14 @@ record Watched(KubeService service, Map<String, SliceInstances> slices) {
         return slices.isEmpty()
                 && service.asked().equals(Annotations.NONE)
                 && service.problem().isEmpty();
+    }
+
+    /** Returns the Service as if it had other annotations. */
+    Watched asking(Annotations other, String cluster) {
+        KubeService changed = service.asking(other);
+        Map<String, SliceInstances> read = new TreeMap<>(slices);
+        read.replaceAll((name, held) -> SliceInstances.of(held.slice(), changed, cluster));
+        return new Watched(changed, read);
     }
 
     String problem() {

@@ -34,8 +34,8 @@ class TranslationTest {
     private static final String PORTS =
             "ports: [{name: dns, port: 53, protocol: UDP}, {name: http, port: 80, protocol: TCP}]";
 
-    private final ClusterContent content =
-            new ClusterContent(new SyncOptions("k8s", List.of(), SyncOptions.Direction.both, Duration.ofHours(1), 50));
+    private final ClusterContent content = new ClusterContent(
+            new SyncOptions("k8s", List.of(), SyncOptions.Direction.both, Duration.ofHours(1), 50, false));
     private final Map<String, Watched> all = new TreeMap<>();
 
     private Watched service(String namespace, String annotations) {
@@ -194,5 +194,20 @@ class TranslationTest {
                 plan(addresses.stream().skip(1)).slices("m").stream()
                         .filter(slice -> !before.contains(slice))
                         .count());
+    }
+
+    @Test
+    void servingDecidesIfAllAddressesArePublished() {
+        service("a", "@register: web");
+        slice("a", "s1", "web", "{addresses: [10.0.0.1], conditions: {ready: true, serving: false}}");
+        assertEquals(List.of("10.0.0.1:80 CRITICAL"), instances("a"));
+    }
+
+    @Test
+    void misspeltKeyCostsNoTraffic() {
+        service("a", "@register: web");
+        slice("a", "s1", "web", "{addresses: [10.0.0.1]}");
+        assertTrue(service("a", "@regsiter: web").problem().contains("is unknown"));
+        assertEquals(List.of("10.0.0.1:80 PASSING"), instances("a"));
     }
 }

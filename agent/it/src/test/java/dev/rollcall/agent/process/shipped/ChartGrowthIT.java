@@ -11,6 +11,7 @@ import dev.rollcall.agent.process.ControlPlane;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Adds voters to the Helm chart with the manual's command, and runs the stored pods with TLS in the order of a rolling update. */
+/** Adds voters to the Helm chart and restores them with the manual's commands, and runs the stored pods with TLS in the order of a rolling update. */
 @LongTest
 class ChartGrowthIT {
     private final Path directory;
@@ -81,14 +82,78 @@ class ChartGrowthIT {
         rollOut(3, 5, five);
     }
 
+    @Test
+    void restoresABackup() throws Exception {
+        JsonObject voters;
+        List<JsonObject> jobs;
+        String set = "/apis/apps/v1/namespaces/default/statefulsets/rollcall";
+        try (ControlPlane kubernetes = new ControlPlane(directory)) {
+            kubernetes.install(
+                    "rollcall", JsonObject.of("certificates", "rollcall", "backups", JsonObject.of("enabled", true)));
+            List<String> steps = Files.readAllLines(Shipped.ROOT.resolve("docs/kubernetes.md")).stream()
+                    .filter(line -> line.matches("helm .*backups.restore.*"))
+                    .toList();
+            helm(kubernetes, steps.get(0));
+            assertEquals(0, at(kubernetes.get(set), "/spec/replicas"));
+            jobs = objects(
+                    kubernetes.get(
+                            "/apis/batch/v1/namespaces/default/jobs?labelSelector=app.kubernetes.io/instance=rollcall"),
+                    "items");
+            helm(kubernetes, steps.get(1));
+            assertEquals(3, at(kubernetes.get(set), "/spec/replicas"));
+            voters = (JsonObject) at(kubernetes.get(set), "/spec/template/spec");
+        }
+        AgentProcess.command(
+                AgentProcess.currentJar(),
+                "certs",
+                "init",
+                "--hosts=*.rollcall-peers.default.svc",
+                "--directory=" + file("certs"));
+        IntStream.range(0, 3).forEach(pod -> start(pod, voters));
+        awaitReady(0);
+        String put = post(0, "/v3/kv/put", "{\"key\":\"aw==\",\"value\":\"c2F2ZWQ=\"}");
+        long revision = Long.parseLong((String) at(new JsonObject(put), "/header/revision"));
+        Await.until("a backup has the key", 120, () -> {
+            try (Stream<Path> files = Files.list(directory.resolve("backups"))) {
+                Path backup = files.filter(one -> one.toString().endsWith(".db")
+                                && Long.parseLong(one.toString().replaceAll(".*-r|\\.db", "")) >= revision)
+                        .findAny()
+                        .orElseThrow();
+                return Files.exists(Files.copy(backup, directory.resolve("restore.db")));
+            }
+        });
+        post(0, "/v3/kv/deleterange", "{\"key\":\"aw==\"}");
+
+        restore(0, jobs.get(0), 1);
+        pods.subList(0, 3).forEach(AgentProcess::kill);
+        for (int pod = 0; pod < 3; pod++) {
+            restore(pod, jobs.get(pod), 0);
+        }
+        IntStream.range(0, 3).forEach(pod -> start(pod, voters));
+        rollOut(0, 3, voters);
+    }
+
+    private void restore(int pod, JsonObject job, int exitCode) throws Exception {
+        JsonObject template =
+                ((JsonObject) at(job, "/spec/template")).put("metadata", JsonObject.of("namespace", "default"));
+        assertEquals("data-rollcall-" + pod, at(template, "/spec/volumes/0/persistentVolumeClaim/claimName"));
+        PodContainer container = new PodContainer(template, "/containers/0")
+                .replace("/data/rollcall", file("data" + pod))
+                .replace("/data/restore.db", file("restore.db"));
+        Program.run(exitCode, network.in(pod, List.of(container.command())));
+    }
+
+    private static void helm(ControlPlane kubernetes, String command) throws Exception {
+        kubernetes.helm(Stream.of(command.split(" ", -1))
+                .skip(1)
+                .map(word -> word.replace("deploy/", Shipped.ROOT + "/deploy/"))
+                .toArray(String[]::new));
+    }
+
     /** Returns the spec of the pods. */
     private static JsonObject upgrade(ControlPlane kubernetes, int voters) throws Exception {
         String command = Shipped.snippet("docs/kubernetes.md", "helm upgrade").strip();
-        kubernetes.helm(
-                Stream.of(command.replace("voters=3", "voters=" + voters).split(" ", -1))
-                        .skip(1)
-                        .map(word -> word.replace("deploy/", Shipped.ROOT + "/deploy/"))
-                        .toArray(String[]::new));
+        helm(kubernetes, command.replace("voters=3", "voters=" + voters));
         JsonObject set = kubernetes.get("/apis/apps/v1/namespaces/default/statefulsets/rollcall");
         return (JsonObject) at(set, "/spec/template/spec");
     }
@@ -114,6 +179,8 @@ class ChartGrowthIT {
         JsonObject metadata = JsonObject.of("name", "rollcall-" + pod, "namespace", "default");
         var variables = new PodContainer(JsonObject.of("metadata", metadata, "spec", spec), "/containers/0").variables;
         variables.putAll(Map.of("ROLLCALL_DATA_DIR", file("data" + pod), "ROLLCALL_CERTS_DIR", file("certs")));
+        variables.replace("ROLLCALL_BACKUP_DIR", file("backups"));
+        variables.replace("ROLLCALL_BACKUP_INTERVAL", "5s");
         pods.get(pod).under(network.in(pod, List.of()), variables).start();
     }
 

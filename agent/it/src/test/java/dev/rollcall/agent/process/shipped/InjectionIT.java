@@ -245,7 +245,12 @@ class InjectionIT {
                 parent.resolveSibling("values.json"),
                 JsonObject.of("rollcall", VALUES, "pods", JsonArray.of(pod)).encode());
         return kubernetes.helm(
-                exitCode, "template", "" + parent, "--values=" + values, "--show-only=templates/injected.yaml");
+                exitCode,
+                "template",
+                "" + parent,
+                "--values=" + values,
+                "--show-only=templates/injected.yaml",
+                "--kube-version=1.34.0");
     }
 
     private static HttpResponse<String> admit(String namespace, JsonObject pod) throws Exception {

@@ -376,4 +376,32 @@ class SyncIT {
         awaitInstances("denied", "10.1.4.1:8080 passing");
         assertFalse(cluster.logs().contains(Files.readString(password).strip()));
     }
+
+    @Test
+    void wrongAnnotationsCostNoTrafficAfterARestart() throws Exception {
+        startVoter();
+        register("typo", "10.1.7.1");
+        api.create(SERVICES, service("typo-out", "target", "machine"));
+        callers.ok(port, "register", "machine", "--address=10.2.7.1", "--port=81");
+        Replica first = startSync().awaitReady();
+        awaitInstances("typo", "10.1.7.1:8080 passing");
+        awaitReady("typo-out", "10.2.7.1:81");
+        JsonArray records = records(port, "typo/10-1-7-1");
+        first.stop();
+
+        api.patch(SERVICES + "/typo", json("{'metadata':{'annotations':{'rollcall.dev/weight':'1O'}}}"));
+        api.patch(SERVICES + "/typo-out", json("{'metadata':{'annotations':{'rollcall.dev/target':'machine?tga=a'}}}"));
+        startSync().awaitReady();
+        awaitEvent("typo", "rollcall.dev/weight");
+        awaitEvent("typo-out", "rollcall.dev/target");
+        api.create(SLICES, slice("typo", 1, "10.1.7.2"));
+        awaitInstances("typo", "10.1.7.1:8080 passing", "10.1.7.2:8080 passing");
+        assertEquals(records, records(port, "typo/10-1-7-1"));
+        awaitReady("typo-out", "10.2.7.1:81");
+
+        api.delete(SERVICES + "/typo");
+        api.delete(SERVICES + "/typo-out");
+        awaitInstances("typo");
+        awaitReady("typo-out");
+    }
 }
