@@ -11,5 +11,7 @@ spring:
       host: 127.0.0.1
       port: 2379
       discovery:
+        # By default, Spring also calls instances that are drained or critical.
+        query-passing: true
         prefer-ip-address: true
         health-check-interval: 2s
