@@ -56,21 +56,25 @@ class Drill implements TomcatConnectorCustomizer {
 
 
 def build() -> None:
-    """Compiles both projects, unless their sources are unchanged. Their class paths have links to the jars of the checkout."""
     files = {path: text.replace("orders", "web") for path, text in manual_files(VERSIONS[0]).items()}
     files["orders/src/main/java/example/Drill.java"] = CONTROLLER
-    sources = repr([HOME, files, [(module / "pom.xml").read_text() for module in STARTER_MODULES]])
-    built = HOME / "built-from"
+    compile_projects(HOME, files)
+
+
+def compile_projects(home: Path, files: dict[str, str]) -> None:
+    """Compiles the projects, unless their sources are unchanged. Their class paths have links to the jars of the checkout."""
+    sources = repr([home, files, [(module / "pom.xml").read_text() for module in STARTER_MODULES]])
+    built = home / "built-from"
     if built.exists() and built.read_text() == sources:
         return
-    shutil.rmtree(HOME, ignore_errors=True)
+    shutil.rmtree(home, ignore_errors=True)
     for path, text in files.items():
-        (HOME / path).parent.mkdir(parents=True, exist_ok=True)
-        (HOME / path).write_text(text)
-    link_repository(HOME / "repository")
-    for project in "orders", "gateway":
-        subprocess.run(["mvn", "-B", "-q", f"-Dmaven.repo.local={HOME}/repository", "compile", "dependency:build-classpath",
-                        "-Dmdep.outputFile=target/classpath"], cwd=HOME / project, check=True)
+        (home / path).parent.mkdir(parents=True, exist_ok=True)
+        (home / path).write_text(text)
+    link_repository(home / "repository")
+    for pom in home.glob("*/pom.xml"):
+        subprocess.run(["mvn", "-B", "-q", f"-Dmaven.repo.local={home}/repository", "compile", "dependency:build-classpath",
+                        "-Dmdep.outputFile=target/classpath"], cwd=pom.parent, check=True)
     built.write_text(sources)
 
 
@@ -89,8 +93,8 @@ def link_repository(repository: Path) -> None:
             (repository / group.name).symlink_to(group)
 
 
-def java(project: str) -> list[str]:
-    target = HOME / project / "target"
+def java(project: str, home: Path = HOME) -> list[str]:
+    target = home / project / "target"
     return [*JAVA, "-Djava.io.tmpdir=.", "-cp", f"{target}/classes:{(target / 'classpath').read_text()}"]
 
 
@@ -99,5 +103,7 @@ def service(name: str) -> list[str]:
             "--rollcall.registration.ports.rpc=8080", "--rollcall.registration.tags=traefik.enable=true"]
 
 
-def gateway(port: int, zone: str) -> list[str]:
-    return [*java("gateway"), "example.Gateway", f"--server.port={port}", *([f"--rollcall.zone={zone}"] if zone else [])]
+def gateway(port: int, zone: str, target: str) -> list[str]:
+    route = [] if target == "web" else ["id=subset", f"uri=lb://{target}", "predicates=Path=/**"]
+    return [*java("gateway"), "example.Gateway", f"--server.port={port}", *([f"--rollcall.zone={zone}"] if zone else []),
+            *(f"--spring.cloud.gateway.server.webflux.routes[0].{setting}" for setting in route)]

@@ -1,4 +1,4 @@
-"""The clients beside the gateway's agent, started from the shipped files. Only the port on which they listen is replaced."""
+"""The clients beside the gateway's agent, started from the shipped files. Only the port on which they listen and their target are replaced."""
 
 import re
 import socket
@@ -21,6 +21,7 @@ class Launcher:
     rollcall: Path
     port: int
     zone: str
+    target: str = "web"
 
     def envoy(self) -> None:
         self._bootstrap("envoy", f"--listen=127.0.0.1:{self.port}")
@@ -28,7 +29,8 @@ class Launcher:
 
     def grpc(self) -> None:
         self._bootstrap("grpc")
-        self.host.start("grpc", "env", "GRPC_XDS_BOOTSTRAP=grpc.json", GRPC_PYTHON, HERE / "programs.py", "grpc-client", str(self.port))
+        self.host.start("grpc", "env", "GRPC_XDS_BOOTSTRAP=grpc.json", GRPC_PYTHON, HERE / "programs.py", "grpc-client", str(self.port),
+                        self.target)
 
     def nginx(self) -> None:
         # The user namespace has no other user for the workers.
@@ -37,6 +39,14 @@ class Launcher:
 
     def haproxy(self) -> None:
         self._follow_template(["haproxy", "-W", "-db", "-f", "generated.cfg"], "haproxy.cfg.ftl", "generated.cfg", "USR2")
+
+    def nginx_by_dns(self) -> None:
+        self._copy("nginx/dns.conf")
+        self.host.start("nginx-dns", "nginx", "-p", self.host.directory, "-c", "dns.conf", "-g", "daemon off; user root root;")
+
+    def haproxy_by_dns(self) -> None:
+        self._copy("haproxy/haproxy.cfg")
+        self.host.start("haproxy-dns", "haproxy", "-db", "-f", "haproxy.cfg")
 
     def traefik(self) -> None:
         self._copy_files("traefik")
@@ -47,7 +57,7 @@ class Launcher:
                         "--agents", "127.0.0.1:2379", "--port", str(self.port), *self._zone_option())
 
     def spring(self) -> None:
-        self.host.start("spring", *applications.gateway(self.port, self.zone))
+        self.host.start("spring", *applications.gateway(self.port, self.zone, self.target))
 
     def _zone_option(self) -> list[str]:
         return ["--zone", self.zone] if self.zone else []
@@ -59,7 +69,13 @@ class Launcher:
     def _copy_files(self, program: str) -> None:
         for file in (EXAMPLES / program).iterdir():
             if file.is_file():
-                (self.host.directory / file.name).write_text(re.sub(r":8000\b", f":{self.port}", file.read_text()))
+                self._copy(f"{program}/{file.name}")
+
+    def _copy(self, path: str) -> None:
+        tag = self.target.rpartition(".")[0]
+        text = re.sub(r":8000\b", f":{self.port}", (EXAMPLES / path).read_text()).replace("_web._tcp", f"_web._{tag or 'tcp'}")
+        text = text.replace('("web")', f'("{self.target}")').replace(" web.service", f" {self.target}.service")
+        (self.host.directory / Path(path).name).write_text(text)
 
     def _follow_template(self, command: list[str], template: str, output: str, reload_signal: str) -> None:
         program, render = command[0], [str(self.rollcall), "template", template, "--to", output]

@@ -61,9 +61,11 @@ class Host:
         return result.stdout
 
     def stop(self, program: str, how: signal.Signals) -> None:
-        self.programs[program].send_signal(how)
-        self.programs[program].wait(TIMEOUT_SECONDS)
-        self.kill(program)
+        process = self.programs.pop(program)
+        process.send_signal(how)
+        process.wait(TIMEOUT_SECONDS)
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
 
     def freeze(self, *programs: str) -> None:
         for program in programs:
@@ -101,7 +103,7 @@ class Network:
 
     def check_programs(self) -> None:
         for host in self.hosts.values():
-            for program, process in host.programs.items():
+            for program, process in list(host.programs.items()):
                 if process.poll() is not None:
                     last_words = " ".join((host.directory / f"{program}.log").read_text(errors="replace").splitlines()[-2:])
                     raise DrillError(f"{host.name}: {program} has ended with status {process.returncode}: {last_words}")

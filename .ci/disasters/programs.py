@@ -1,7 +1,8 @@
 """The two small servers of the drill. A request has its id at the end of its path, and a gRPC call as its message.
 
 programs.py instance NAME [grpc]    responds with NAME on port 8080, and to gRPC on 9090; prints the id of each POST and call
-programs.py grpc-client PORT        makes one call to xds:///web:rpc for each HTTP request, so that it can be driven like a gateway
+programs.py grpc-client PORT TARGET  makes one call to xds:///TARGET:rpc for each HTTP request, so that it can be driven like a gateway
+programs.py grpc-channels ...       the same with a new channel for each call
 
 An instance responds with 500 while its directory has the file "failing". For /health, that file is "unhealthy".
 """
@@ -51,17 +52,21 @@ def instance(name: str, with_grpc: bool) -> None:
     serve(8080, respond)
 
 
-def grpc_client(port: int) -> None:
+def grpc_client(port: int, target: str, new_channels: bool) -> None:
     grpc = importlib.import_module("grpc")
     # The keepalive is that of docs/xds.md. Tomcat refuses the default authority, whose port is not a number.
     options = [("grpc.keepalive_time_ms", 300_000), ("grpc.keepalive_timeout_ms", 1000), ("grpc.default_authority", "web")]
-    channel = grpc.insecure_channel("xds:///web:rpc", options)
+    lasting = None if new_channels else grpc.insecure_channel(f"xds:///{target}:rpc", options)
 
     def respond(_method: str, request_id: str) -> tuple[int, str]:
+        channel = lasting or grpc.insecure_channel(f"xds:///{target}:rpc", options)
         try:
             return 200, channel.unary_unary("/Drill/Call")(request_id.encode(), timeout=3).decode()
         except grpc.RpcError as error:
             return 502, f"{error.code().name}: {error.details()}"
+        finally:
+            if new_channels:
+                channel.close()
 
     serve(port, respond)
 
@@ -69,4 +74,4 @@ def grpc_client(port: int) -> None:
 if sys.argv[1] == "instance":
     instance(sys.argv[2], "grpc" in sys.argv[3:])
 else:
-    grpc_client(int(sys.argv[2]))
+    grpc_client(int(sys.argv[2]), sys.argv[3], sys.argv[1] == "grpc-channels")

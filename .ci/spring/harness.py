@@ -89,6 +89,12 @@ class Workspace:
         self._maven(manual_lines("mvn -B -q install")[0], clone)
         return next(repository.glob("dev/rollcall/rollcall-spring-boot-starter/*/*.jar"))
 
+    def publish(self) -> Path:
+        """Runs the manual's command after install_starter, with a directory as the company's repository, and returns that."""
+        command = re.search(r"^mvn .* deploy .*::", (CHECKOUT / "docs/java-library.md").read_text(), re.MULTILINE)[0]
+        self._maven(command + (self.directory / "published").as_uri(), self.directory / "clone")
+        return self.directory / "published"
+
     def build(self, files, commands):
         """Writes the files, runs the Maven commands, and returns the jars by the names of their projects."""
         root = Path(tempfile.mkdtemp(dir=self.directory))
@@ -130,8 +136,10 @@ class Workspace:
 
     def await_port(self, process):
         """Waits until an application logs that its web server listens, and returns the port."""
-        log = self._logs[process]
-        return int(self.require("the server listens", lambda: re.search(r"started on port (\d+)", log.read_text()))[1])
+        return int(self.await_line(process, r"started on port (\d+)")[1])
+
+    def await_line(self, process, pattern):
+        return self.require(f"the log has '{pattern}'", lambda: re.search(pattern, self._logs[process].read_text()))
 
     def poll(self, condition):
         """Returns the first true result of the condition, or None after the timeout."""

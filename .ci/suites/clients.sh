@@ -6,3 +6,7 @@ step tests process_tests clients -Pfull
 step consul unit_tests consul
 step consumers .ci/consumer-check
 step starter .ci/spring-check
+step programs .ci/install go node socat
+step archive agent/target/rollcall archive
+step rules .ci/rules-check
+step hosts .ci/spring-hosts-check

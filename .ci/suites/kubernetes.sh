@@ -4,3 +4,5 @@ build
 step tests process_tests kubernetes -Pfull
 step programs .ci/install envoy haproxy nginx prometheus
 step deploy .ci/deploy-check
+step archive agent/target/rollcall archive
+step rollout .ci/rollout-check

@@ -30,6 +30,7 @@ class RegistryRulesTest {
                     "org.jspecify..",
                     "org.pcollections..",
                     "javax.crypto..",
+                    "javax.net.ssl",
                     "java..");
 
     @ArchTest

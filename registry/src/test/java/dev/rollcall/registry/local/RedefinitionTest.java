@@ -14,6 +14,7 @@ import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
+import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -154,7 +155,9 @@ class RedefinitionTest {
         register(web("gone"));
         Path obstacle = Files.createDirectories(agent.files.resolve("services.json.next/obstacle"));
         agent.get(own -> own.services.drain("web"));
-        assertTrue(agent.call(own -> own.services.deregister("web", "gone")).failed());
+        assertTrue(agent.call(own -> own.services.deregister("web", "gone")).succeeded());
+        assertTrue(agent.get(own -> Future.succeededFuture(own.services.saveProblem()))
+                .isPresent());
         cluster.advance(ofMinutes(5));
         Files.delete(obstacle);
         cluster.advance(ofSeconds(10));

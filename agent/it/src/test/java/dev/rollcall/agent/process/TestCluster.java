@@ -97,13 +97,18 @@ public final class TestCluster implements AutoCloseable {
     }
 
     public void awaitReady(int i) {
-        Await.until(agents.get(i) + " is ready; its log:\n" + agents.get(i).log(), () -> {
-            if (!agents.get(i).alive()) {
-                throw new IllegalStateException(
-                        agents.get(i) + " has exited: " + agents.get(i).log());
-            }
-            return get(i, "/readyz").statusCode() == 200;
-        });
+        try {
+            Await.until(agents.get(i) + " is ready", () -> {
+                if (!agents.get(i).alive()) {
+                    throw new IllegalStateException(
+                            agents.get(i) + " has exited: " + agents.get(i).log());
+                }
+                return get(i, "/readyz").statusCode() == 200;
+            });
+        } catch (RuntimeException late) {
+            throw new IllegalStateException(
+                    "the log of " + agents.get(i) + ":\n" + agents.get(i).log(), late);
+        }
     }
 
     public HttpResponse<String> get(int i, String path) throws IOException, InterruptedException {

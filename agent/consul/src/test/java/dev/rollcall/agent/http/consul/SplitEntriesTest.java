@@ -70,7 +70,8 @@ class SplitEntriesTest {
         assertEquals("b1=0! b2=0! g=1", weights(agent.get(WEB)));
         assertEquals("b1=1 b2=1", weights(agent.get(WEB + "?passing&tag=blue")));
         assertEquals("b1=1 b2=1", weights(agent.get(WEB + "?passing&filter=blue+in+Service.Tags")));
-        assertEquals("[]", agent.get("/v1/health/state/critical").body().toString());
+        assertEquals(
+                2, agent.get("/v1/health/state/critical").body().toJsonArray().size());
         agent.put("web", "g", Status.CRITICAL, "green");
         assertEquals("b1=1 b2=1", weights(agent.get(WEB + "?passing")));
     }

@@ -243,14 +243,14 @@ class ServiceConfigTest {
             value = {
                 "service: []|line 1, column 1: unknown key 'service', known are services; for files of Consul, use --config-dir",
                 "services: {a: 1}|line 1, column 11: services must be a list",
-                "services: [{name: a, port: 1, prot: 2}]|line 1, column 31: unknown key 'prot', known are name, id, address, wan-address, port, ports, zone, weight, tags, meta, ttl, checks",
+                "services: [{name: a, port: 1, prot: 2}]|line 1, column 31: unknown key 'prot', known are name, service, id, address, wan-address, port, ports, zone, weight, tags, meta, ttl, checks",
                 "services: [{name: a, port: 1, port: 2}]|line 1, column 31: 'port' is given twice",
                 "services: [{port: 1}]|line 1, column 12: this service has no 'name'",
                 "services: [{name: a}]|line 1, column 12: this service has no 'port'",
                 "services: [{name: a, port: x}]|line 1, column 28: port: 'x' is not a whole number from 1 to 65535",
-                "services: [{name: a, port: 1, checks: [{}]}]|line 1, column 40: a check needs exactly one of http, tcp, grpc, command, ttl",
-                "services: [{name: a, port: 1, checks: [{http: h, tcp: t}]}]|line 1, column 40: a check needs exactly one of http, tcp, grpc, command, ttl",
-                "services: [{name: a, port: 1, checks: [{tcp: 'a:1', every: 2s}]}]|line 1, column 53: unknown key 'every', known are http, tcp, grpc, command, ttl, id, name, notes, tag, deregister-after, initial-status, interval, timeout, rise, fall, tls, heartbeat, ca-file, tls-verify, method, headers, body, status, follow-redirects",
+                "services: [{name: a, port: 1, checks: [{}]}]|line 1, column 40: a check needs exactly one of http, tcp, grpc, command, ttl, target",
+                "services: [{name: a, port: 1, checks: [{http: h, tcp: t}]}]|line 1, column 40: a check needs exactly one of http, tcp, grpc, command, ttl, target",
+                "services: [{name: a, port: 1, checks: [{tcp: 'a:1', every: 2s}]}]|line 1, column 53: unknown key 'every', known are http, tcp, grpc, command, ttl, target, id, name, notes, tag, deregister-after, initial-status, interval, timeout, rise, fall, tls, heartbeat, ca-file, tls-verify, method, headers, body, status, follow-redirects",
                 "services: [{name: a, port: 1, checks: [{tcp: 'a:1', interval: 2}]}]|line 1, column 63: interval: '2' is not a time with a unit such as 500ms, 10s or 5m",
                 "services: [{name: a, port: 1, ttl: 1s}]|line 1, column 12: ttl of 1s is out of range: use whole seconds from 2s to 24h",
                 "services: [{name: a, port: 1, zone: []}]|line 1, column 37: zone needs a value",
@@ -339,7 +339,7 @@ class ServiceConfigTest {
     @Test
     void refusesOptionsOfOtherChecks() {
         assertCheckRefused("{ttl: 30s, method: GET}", "'method' does not apply to a ttl check");
-        assertCheckRefused("{tcp: 'a:1', http: 'http://a/'}", "exactly one of http, tcp, grpc, command, ttl");
+        assertCheckRefused("{tcp: 'a:1', http: 'http://a/'}", "exactly one of http, tcp, grpc, command, ttl, target");
         assertCheckRefused("{tcp: 'a:1', deregister-after: 1s}", "use 1m to 87600h");
         assertCheckRefused("{http: 'http://a/', status: 20}", "check status '20' is not valid");
     }
