@@ -18,14 +18,21 @@ demo() {
     ./rollcall demo --check
     diff <(echo "$before") <(checkout_files) || { echo "run: the demo has changed the checkout" >&2 && return 1; }
 }
-checkout_files() { find . \( -name .git -o -path ./target/ci \) -prune -o -type d -print -o -printf '%p %s %T@\n' | sort; }
 
-step programs .ci/install shellcheck node npm
+# Leaves out the directories of the steps that run beside the demo.
+checkout_files() {
+    find . \( -name .git -o -path ./target/ci -o -path ./target/lint -o -path ./raft/target -o -path './registry*/target' \) -prune \
+        -o -type d -print -o -printf '%p %s %T@\n' | sort
+}
+
+step programs .ci/install shellcheck go node npm
 step releases .ci/build-releases
-step lint .ci/lint
 compile verify verify_with_changed_tests
-step simulators unit_tests simulators -pl raft,registry -am
+# These two depend on no timing, and the demo mostly waits.
+step lint .ci/lint &
+step simulators unit_tests simulators -pl raft,registry -am &
 step readme .ci/tutorial-check --readme
 step demo demo
+wait_for_steps
 step promises process_tests promises "-Dtest.ci=${CI:-false}"
 step safety process_tests safety "-Dtest.ci=${CI:-false}"
