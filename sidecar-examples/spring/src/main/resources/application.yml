@@ -10,6 +10,9 @@ spring:
       # The client port of the Rollcall agent on this host. Everything else is as with Consul.
       host: 127.0.0.1
       port: 2379
+      # Spring sends this query without its token, so an agent that requires read permission refuses it.
+      health-indicator:
+        include-services-query: false
       discovery:
         # By default, Spring also calls instances that are drained or critical.
         query-passing: true
