@@ -203,6 +203,7 @@ class EveryCommandIT {
         prints("is up", "site add", "west --join=127.0.0.1:" + SharedVoter.port());
         lists("west", "site list", "");
         lists("west", "failover", "web --to=west --return-after=1m --tags=a");
+        prints("no instance with the tag a", "failover", "web");
         prints("removed", "site remove", "west");
     }
 
@@ -224,7 +225,8 @@ class EveryCommandIT {
     /** Requires a text both in the table and in JSON. */
     private void lists(String expected, String command, String arguments) {
         eventually(expected, command, arguments);
-        assertNotNull(Json.decodeValue(prints(expected, command, arguments + " --json")));
+        String withWarnings = prints(expected, command, arguments + " --json");
+        assertNotNull(Json.decodeValue(withWarnings.replaceAll("(?m)^rollcall: the rule of failover .*", "")));
     }
 
     private void eventually(String expected, String command, String arguments) {
