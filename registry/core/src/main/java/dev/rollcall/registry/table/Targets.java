@@ -65,7 +65,7 @@ public final class Targets {
     /**
      * Returns the candidates for a store with users, in which a service {@code web:grpc} of another team must not take that target
      * from {@code web}. The name of a known site always means that site. The subsets are repeated in front, with the shortest name
-     * first, where each applies if its service exists. Many names have dots, so one with tags also needs such instances.
+     * first, where each applies if its service exists. One with tags or a port also needs such instances.
      */
     public static List<Target> ownersFirst(List<Target> candidates, SiteDirectory sites) {
         if (candidates.size() == 1) {
@@ -87,7 +87,7 @@ public final class Targets {
     }
 
     private static boolean hasSubset(Target target, ServiceView whole) {
-        return target.tags().isEmpty()
+        return target.tags().isEmpty() && target.port().isEmpty()
                 ? whole.exists()
                 : whole.routed(target.tags()).instances().stream().anyMatch(target::maySelect);
     }

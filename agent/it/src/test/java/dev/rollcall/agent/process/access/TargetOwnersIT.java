@@ -54,7 +54,7 @@ class TargetOwnersIT {
                             "other", client.subscribe(Labels.of(target)).pick().id());
                 }
                 assertEquals("other", client.subscribe("api.web").pick().id());
-                assertEquals(List.of(), client.subscribe("web:absent").endpoints());
+                assertEquals("other", client.subscribe("web:absent").pick().id());
             }
         }
     }
