@@ -49,8 +49,16 @@ class Launcher:
         self.host.start("haproxy-dns", "haproxy", "-db", "-f", "haproxy.cfg")
 
     def traefik(self) -> None:
-        self._copy_files("traefik")
+        self._copy("traefik/traefik.yml")
         self.host.start("traefik", "traefik", "--configFile=traefik.yml")
+
+    def traefik_by_template(self) -> None:
+        render = [str(self.rollcall), "template", "routes.yml.ftl", "--to", "routes.yml"]
+        self._copy("traefik/from-template.yml")
+        self._copy("traefik/routes.yml.ftl")
+        self.host.run(*render, "--once")
+        self.host.start("traefik-file", "traefik", "--configFile=from-template.yml")
+        self.host.start("traefik-template", *render)
 
     def vertx(self) -> None:
         self.host.start("vertx", *JAVA, "-cp", EXAMPLES / "target/rollcall-sidecar-examples.jar", "dev.rollcall.examples.Gateway",
@@ -118,7 +126,8 @@ CLIENTS = {
     "vertx": Client("Vert.x", "java", 8003, Launcher.vertx),
     "dns": Client("DNS", None, 8080, None),
     "grpc": Client("gRPC", GRPC_PYTHON, 8004, Launcher.grpc),
-    "traefik": Client("Traefik", "traefik", 8005, Launcher.traefik, has_standby=False),
+    "traefik-template": Client("Traefik, template", "traefik", 8008, Launcher.traefik_by_template),
+    "traefik": Client("Traefik, catalog", "traefik", 8005, Launcher.traefik, has_standby=False),
     "haproxy": Client("HAProxy", "haproxy", 8006, Launcher.haproxy),
     "spring": Client("Spring", "mvn", 8007, Launcher.spring),
 }

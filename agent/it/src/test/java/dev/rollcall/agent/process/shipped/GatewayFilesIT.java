@@ -47,6 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs each gateway file under requests, beside an agent with authentication. Only addresses are replaced. */
 @LongTest
 class GatewayFilesIT {
+    private static final String TRAEFIK_TEMPLATE = "sidecar-examples/traefik/routes.yml.ftl";
     private static final String PRINTED = "xds bootstrap envoy";
     private static final String HOST = "Host: web";
     private static final String REGISTRATION = "{\"Name\":\"payments\",\"Port\":1}";
@@ -131,7 +132,7 @@ class GatewayFilesIT {
     }
 
     static List<String> filesWithRetriesOnly() {
-        return List.of("sidecar-examples/nginx/dns.conf", "sidecar-examples/traefik/traefik.yml");
+        return List.of("sidecar-examples/nginx/dns.conf", "sidecar-examples/traefik/traefik.yml", TRAEFIK_TEMPLATE);
     }
 
     @ParameterizedTest
@@ -202,8 +203,29 @@ class GatewayFilesIT {
         assertEquals(Set.of(202, 203), Set.copyOf(statuses(10, "POST /web/")));
     }
 
+    @Test
+    void traefikUsesTheStandbyOnceItsChecksFail() throws Exception {
+        HttpServer first = instance(4, SUCCEED);
+        HttpServer second = instance(5, SUCCEED);
+        addStandby();
+        startWithBothInstances(TRAEFIK_TEMPLATE);
+
+        stopInstance(first);
+        assertEquals(Collections.nCopies(30, 205), statuses(30, "POST /web/"));
+
+        stopInstance(second);
+        awaitStatus(202, "/web/");
+        awaitStatus(203, "/web/");
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {PRINTED, "sidecar-examples/haproxy/haproxy.cfg.ftl", "sidecar-examples/nginx/nginx.conf"})
+    @ValueSource(
+            strings = {
+                PRINTED,
+                TRAEFIK_TEMPLATE,
+                "sidecar-examples/haproxy/haproxy.cfg.ftl",
+                "sidecar-examples/nginx/nginx.conf"
+            })
     void passesEachFailureOnWithoutResilience(String file) throws Exception {
         HttpServer first = instance(4, SUCCEED);
         instance(5, SUCCEED);
@@ -295,7 +317,9 @@ class GatewayFilesIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"sidecar-examples/haproxy/haproxy.cfg.ftl", "sidecar-examples/nginx/nginx.conf"})
+    @ValueSource(
+            strings = {"sidecar-examples/haproxy/haproxy.cfg.ftl", "sidecar-examples/nginx/nginx.conf", TRAEFIK_TEMPLATE
+            })
     void templatesKeepTheRatioOfWeightsAndLeaveOutInvalidAddresses(String file) throws Exception {
         register("web", "light", "127.0.0.2", 1);
         register("web", "heavy", "127.0.0.3", 3);
@@ -381,6 +405,10 @@ class GatewayFilesIT {
                     write("nginx.conf", Shipped.file(file)),
                     "-g",
                     "daemon off; master_process off;");
+        } else if (file.equals(TRAEFIK_TEMPLATE)) {
+            Path routes = Files.writeString(directory.resolve("routes.yml"), render(file));
+            String settings = Shipped.file("sidecar-examples/traefik/from-template.yml");
+            run("traefik", "--configFile=" + write("traefik.yml", settings.replace(": routes.yml", ": " + routes)));
         } else {
             run("traefik", "--configFile=" + write("traefik.yml", Shipped.file(file)));
         }
