@@ -34,6 +34,7 @@ import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.OnDemand;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;
@@ -52,6 +53,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /** Consul API of an agent on a real socket, with an in-memory store. */
@@ -93,6 +95,10 @@ final class ConsulFixture implements AutoCloseable {
 
     /** @param withFaults whether the store is {@link #faulty} instead of {@link #backend}, and the table keeps suspects */
     ConsulFixture(List<ServiceDefinition> configured, boolean withFaults) {
+        this(configured, withFaults, false);
+    }
+
+    ConsulFixture(List<ServiceDefinition> configured, boolean withFaults, boolean usedOnly) {
         store = withFaults ? faulty : new EtcdKeyValue(new EtcdClient(vertx, backend));
         registry = Registry.create(
                 vertx,
@@ -103,6 +109,9 @@ final class ConsulFixture implements AutoCloseable {
                 withFaults
                         ? EndpointTable.withProtection(vertx, store, HostLookup.system(vertx))
                         : new EndpointTable(vertx, store));
+        if (usedOnly) {
+            registry.table().onDemand(new OnDemand(() -> true, true, Set.of(), null));
+        }
         catalog = new Catalog(
                 vertx,
                 registry.table(),

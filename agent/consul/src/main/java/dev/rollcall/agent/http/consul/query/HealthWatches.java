@@ -8,7 +8,9 @@ import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Lookup;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.ext.web.RoutingContext;
+import java.util.function.BooleanSupplier;
 
 /**
  * Keeps clients informed that watch {@code /v1/health/state/any}, and read the catalog and their services only when that changes.
@@ -61,14 +63,14 @@ public record HealthWatches(EndpointTable table, Catalog catalog) {
             context.request().params().set("wait", Math.min(blocking.waitMs(), MAX_WAIT_MS) + "ms");
             ofHeld.run();
         };
-        Runnable withoutVoter = () -> {
+        Runnable withoutVoter = () -> TableQueries.read(context, awaitQuorumOrOutage(context), decided -> {
             if (table.isOutdated() && mayAnswer()) {
                 fromHeld.run();
             } else {
                 context.put(FALLBACK, new Fallback(this, fromHeld));
                 ofAll.run();
             }
-        };
+        });
         if (knowsMoreThanVoters()) {
             fromHeld.run();
         } else if (isWatch || mayAnswer()) {
@@ -76,6 +78,26 @@ public record HealthWatches(EndpointTable table, Catalog catalog) {
         } else {
             catalog.orVoter(ApiRequest.of(context), withoutVoter);
         }
+    }
+
+    /** The table notices a lost quorum after some seconds. A scan of the store that began until then would hang or fail. */
+    private Future<Void> awaitQuorumOrOutage(RoutingContext context) {
+        BooleanSupplier needless =
+                () -> !mayAnswer() || table.isOutdated() || context.response().closed();
+        if (needless.getAsBoolean()) {
+            return Future.succeededFuture();
+        }
+        Promise<Boolean> decided = Promise.promise();
+        Future<Void> confirmed = table.confirm().onSuccess(quorum -> decided.tryComplete(true));
+        long timer = context.vertx().setPeriodic(CHECK_MS, id -> {
+            if (confirmed.failed() || needless.getAsBoolean()) {
+                decided.tryComplete(false);
+            }
+        });
+        return decided.future().compose(quorum -> {
+            context.vertx().cancelTimer(timer);
+            return quorum ? Future.succeededFuture() : awaitQuorumOrOutage(context);
+        });
     }
 
     private void awaitOutage(RoutingContext context, Runnable withdraw) {
