@@ -87,6 +87,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
     private boolean responded;
     private Drain drain = Drain.NONE;
     private boolean inactive;
+    private int highestResetStream;
     /** Size of the client's header table, as confirmed by the last headers; -1 before the first. */
     private long headerTableSize = -1;
 
@@ -253,6 +254,21 @@ final class GrpcConnection extends Http2ConnectionHandler {
         super.onConnectionError(from, outbound, cause, error);
     }
 
+    /**
+     * Ignores frames that may have crossed a reset (RFC 9113, 5.1). Netty's codec would answer each with another reset, and take many of
+     * those for an attack. A client with many refused calls would lose its connection, and with it the results of the accepted ones.
+     */
+    @Override
+    protected void onStreamError(
+            ChannelHandlerContext from, boolean outbound, Throwable cause, Http2Exception.StreamException error) {
+        boolean crossed = error.error() == Http2Error.STREAM_CLOSED
+                && error.streamId() <= highestResetStream
+                && connection().stream(error.streamId()) == null;
+        if (!crossed) {
+            super.onStreamError(from, outbound, cause, error);
+        }
+    }
+
     private void sendPing(long data) {
         var unused = encoder().writePing(channel(), false, data, promise());
     }
@@ -338,6 +354,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
     }
 
     void reset(Http2Stream stream, Http2Error error) {
+        highestResetStream = Math.max(highestResetStream, stream.id());
         var unused = encoder().writeRstStream(channel(), stream.id(), error.code(), promise());
     }
 

@@ -249,6 +249,31 @@ class GrpcConnectionTest {
         }
     }
 
+    /** A busy client sends the headers of many calls before their messages, which then arrive after the resets of the refused ones. */
+    @Test
+    void messagesOfRefusedCallsDoNotCloseTheConnection() throws Exception {
+        int refused = 1_000;
+        server.limit(10, new ClientMemoryLimiter.Limits(1, 1 << 20), 1);
+        port = server.listen(server.ready(), new ConnectionLimits(2 * refused, 100, 30_000, KeepaliveTimes.DEFAULT));
+        Promise<Void> hold = service.holdPuts();
+        try (RawConnection client = connect()) {
+            put(client, 1, "accepted", 1);
+            byte[] call = client.call(PUT);
+            client.sendRepeatedly(refused, i -> RawConnection.frame(HEADERS, END_HEADERS, 2 * i + 3, call));
+            client.send(PING, 0, 0, new byte[8]);
+            client.next(PING);
+
+            byte[] message = GrpcMessages.framed(TestService.put("refused", 1));
+            client.sendRepeatedly(refused, i -> RawConnection.frame(DATA, END_STREAM, 2 * i + 3, message));
+            client.send(PING, 0, 0, new byte[8]);
+            client.next(PING);
+
+            hold.complete();
+            assertOk(client, 1);
+            assertEquals(1, service.puts.get());
+        }
+    }
+
     /** The client may safely retry calls above the last stream identifier, so every call that has begun must be below it. */
     @Test
     void goAwayNamesTheLastStream() throws Exception {

@@ -187,6 +187,8 @@ class OverloadIT {
             wellBehaved.awaitRounds(50);
             assertHealthy();
             assertEquals(Set.of(), outcomes.unexpected(), outcomes::toString);
+            assertTrue(
+                    outcomes.errors().stream().noneMatch(text -> text.endsWith("connection lost")), outcomes::toString);
             assertTrue(outcomes.ok() > writes / 20, outcomes::toString);
             flood.assertStored(outcomes);
             wellBehaved.assertNoErrors();
