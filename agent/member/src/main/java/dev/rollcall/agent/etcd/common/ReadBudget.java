@@ -64,6 +64,6 @@ public final class ReadBudget {
      * use.
      */
     public static boolean isTooLarge(EtcdException failure) {
-        return failure.code() == GrpcStatus.RESOURCE_EXHAUSTED;
+        return failure.code() == GrpcStatus.RESOURCE_EXHAUSTED && !EtcdError.NO_SPACE.matches(failure);
     }
 }
