@@ -92,6 +92,18 @@ class AgentRulesTest {
                     resideInAPackage(AGENT + "member..").and(not(resideInAPackage(AGENT + "member.api.."))));
 
     @ArchTest
+    static final ArchRule SIMULATED_CLASSES_USE_THE_RUNTIME = noClasses()
+            .that()
+            .haveNameMatching(".*[.]agent[.](member[.](consensus|lease|apply[.]ApplyLoop)|etcd[.](?!auth)).*")
+            .should()
+            .callMethod(System.class, "nanoTime")
+            .orShould()
+            .accessClassesThat()
+            .haveNameMatching(
+                    "io[.]vertx[.]core[.](Vertx|Context)|java[.].*[.](Thread|Executors|LockSupport|IdentityHashMap|\\w*Random)")
+            .because("a seed of the simulator has to repeat exactly: use MemberRuntime");
+
+    @ArchTest
     static final ArchRule DISCOVERY_DOES_NOT_DEPEND_ON_THE_STORE = noClasses()
             .that()
             .resideInAnyPackage(

@@ -32,6 +32,8 @@ import dev.rollcall.agent.etcd.maintenance.SnapshotStream;
 import dev.rollcall.agent.etcd.watch.WatchHub;
 import dev.rollcall.agent.etcd.watch.WatchStream;
 import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.member.api.MemberRuntime;
+import dev.rollcall.agent.member.api.VertxRuntime;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.DowngradeRequest;
 import dev.rollcall.storage.api.EtcdError;
@@ -48,14 +50,14 @@ import dev.rollcall.storage.api.MemberUpdateRequest;
 import dev.rollcall.storage.api.MoveLeaderRequest;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.StatusRequest;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
@@ -74,12 +76,11 @@ public final class MemberBackend implements Backend, AutoCloseable {
     private static final long HASH_WAIT_MS = 60_000;
 
     private record EventLoopState(
-            Context context, WatchHub watches, LeaderMonitor leaderLoss, Set<ServedStream> streams) {
+            Executor loop, WatchHub watches, LeaderMonitor leaderLoss, Set<ServedStream> streams) {
         /** Ends all streams with an error after which clients open them again. Any thread. */
         void endStreams() {
             try {
-                context.runOnContext(
-                        nothing -> List.copyOf(streams).forEach(stream -> stream.end(EtcdError.STOPPED.exception())));
+                loop.execute(() -> List.copyOf(streams).forEach(stream -> stream.end(EtcdError.STOPPED.exception())));
             } catch (RejectedExecutionException terminated) {
                 // The connections of the streams have ended with their event loop.
             }
@@ -95,26 +96,31 @@ public final class MemberBackend implements Backend, AutoCloseable {
     private final Authentication authentication;
     private final AuthService auth;
     private final AccessService identities;
-    private final Map<Thread, EventLoopState> loops = new ConcurrentHashMap<>();
+    private final Map<Object, EventLoopState> loops = new ConcurrentHashMap<>();
     private final ReadWorkers hashWorkers;
     private final Runnable unsubscribe;
     private volatile boolean closed;
 
     public MemberBackend(Vertx vertx, MemberComponents parts, EtcdLimits limits, MemberConfig.Auth authOptions) {
+        this(new VertxRuntime(vertx), parts, limits, authOptions);
+    }
+
+    public MemberBackend(
+            MemberRuntime runtime, MemberComponents parts, EtcdLimits limits, MemberConfig.Auth authOptions) {
         this.parts = parts;
         long waitMs = limits.requestTimeoutMs();
         ReadWorkers reads = new ReadWorkers(
-                vertx, "reads", READ_THREADS, limits.pendingReads(), waitMs, limits.readResponseBytes());
-        this.hashWorkers = new ReadWorkers(vertx, "hashes", 1, HASHES_MAX, HASH_WAIT_MS, 0);
-        this.authentication = new Authentication(vertx, parts, authOptions, limits, this::authChanged);
+                runtime, "reads", READ_THREADS, limits.pendingReads(), waitMs, limits.readResponseBytes());
+        this.hashWorkers = new ReadWorkers(runtime, "hashes", 1, HASHES_MAX, HASH_WAIT_MS, 0);
+        this.authentication = new Authentication(runtime, parts, authOptions, limits, this::authChanged);
         Access access = authentication.access();
         ResponseHeaders headers = new ResponseHeaders(parts.info());
-        LargeResponses responses = new LargeResponses(vertx, reads, limits, LargeResponses.STALL_MS);
-        Writes writes = new Writes(parts, access, headers, limits, responses);
+        LargeResponses responses = new LargeResponses(runtime, reads, limits, LargeResponses.STALL_MS);
+        Writes writes = new Writes(runtime, parts, access, headers, limits, responses);
         Quota quota = new Quota(parts.info(), parts.store(), parts.proposer(), access);
         OpenStreams streams = new OpenStreams(limits.streamBytes());
         this.shared =
-                new SharedComponents(vertx, parts, limits, headers, access, writes, quota, reads, responses, streams);
+                new SharedComponents(runtime, parts, limits, headers, access, writes, quota, reads, responses, streams);
         this.kv = new KvService(shared);
         this.leases = new LeaseService(shared);
         this.cluster = new ClusterService(shared);
@@ -268,7 +274,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
             case WATCH -> new WatchStream(loop.watches(), shared, context, sink);
             case RANGE_STREAM -> new RangeStream(shared, context, sink);
             case LEASE_KEEP_ALIVE -> new KeepAliveStream(shared, context, sink);
-            case SNAPSHOT -> new SnapshotStream(shared.vertx(), parts.copies(), sink);
+            case SNAPSHOT -> new SnapshotStream(shared.runtime(), parts.copies(), sink);
             default -> throw new IllegalArgumentException(method + " is not a stream");
         };
         if (context.requireLeader()) {
@@ -289,20 +295,22 @@ public final class MemberBackend implements Backend, AutoCloseable {
                 // The error is already scheduled.
             }
         };
-        shared.vertx().getOrCreateContext().runOnContext(nothing -> stream.end(error));
+        shared.runtime().loop().execute(() -> stream.end(error));
         return stream;
     }
 
     /** State of the current event loop. The key is the thread, because one event loop has many contexts. */
     private EventLoopState loop() {
-        if (!Context.isOnEventLoopThread()) {
+        Object thread = shared.runtime().eventLoopThread();
+        if (thread == null) {
             throw new IllegalStateException("a stream must be opened on an event loop");
         }
-        return loops.computeIfAbsent(Thread.currentThread(), thread -> {
-            Context context = shared.vertx().getOrCreateContext();
+        return loops.computeIfAbsent(thread, first -> {
+            Executor loop = shared.runtime().loop();
             int step = shared.limits().watch().stepRevisions();
-            WatchHub watches = new WatchHub(context, parts.store().kv(), shared.workers(), step);
-            return new EventLoopState(context, watches, new LeaderMonitor(shared), new HashSet<>());
+            WatchHub watches =
+                    new WatchHub(shared.runtime(), loop, parts.store().kv(), shared.workers(), step);
+            return new EventLoopState(loop, watches, new LeaderMonitor(shared), new LinkedHashSet<>());
         });
     }
 

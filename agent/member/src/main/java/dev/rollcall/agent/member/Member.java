@@ -4,8 +4,10 @@ import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.member.api.LeaderMover;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.agent.member.api.RevisionNotifier;
 import dev.rollcall.agent.member.api.StateSnapshots;
+import dev.rollcall.agent.member.api.VertxRuntime;
 import dev.rollcall.agent.member.apply.AppliedProgress;
 import dev.rollcall.agent.member.apply.ApplyLoop;
 import dev.rollcall.agent.member.autopilot.Autopilot;
@@ -40,7 +42,6 @@ import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.raft.core.RaftConfig;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.driver.RaftDriver;
-import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
@@ -135,7 +136,8 @@ public final class Member {
         long self = files.identity().memberId();
         long timeoutMs = config.limits().requestTimeout().toMillis();
         ReplicatedState state = files.state();
-        this.consensus = new Consensus(fatal, events, (task, delayMs) -> vertx.setTimer(delayMs, id -> task.run()));
+        MemberRuntime runtime = new VertxRuntime(vertx);
+        this.consensus = new Consensus(runtime, fatal, events);
         consensus.adaptTo(config.timing().heartbeatMs());
         this.heartbeats = new LateHeartbeats(config.timing().heartbeatMs());
         this.leases = new LeaderLeases(state.lessor(), this::expire);
@@ -147,7 +149,7 @@ public final class Member {
                 files.directory(), files.log(), files::file, state::applied, MemberFiles.stateLimits(), rate);
         this.installer = new SnapshotInstaller(files, snapshots, flushed(), fatal);
         this.applyLoop = new ApplyLoop(
-                state, files.file(), installer, consensus, leases, responseMemory, this::membersChanged, events, fatal);
+                runtime, state, installer, consensus, leases, responseMemory, this::membersChanged, events, fatal);
         this.info = new LocalMemberInfo(
                 files,
                 new StoreIdentity(files),
@@ -163,10 +165,11 @@ public final class Member {
         PeerTls tls = new PeerTls(config.peerTls(), config.peerAddresses(), this::knownPeerUrls);
         PeerInbox inbox = new PeerInbox(consensus, this::proposer, this::leaseClock, () -> removal, events);
         this.peers = new Peers(vertx, identity, tls, table, inbox, Peers.HANDSHAKE_TIMEOUT_MS);
-        this.reads = new LinearizableReads(timeoutMs, consensus, applyLoop);
-        this.proposals = new Proposals(self, timeoutMs, heap.commandBytes(), consensus, peers, info, responseMemory);
-        this.leaseRouter = new LeaseRouter(timeoutMs, consensus, peers, reads, leases);
-        this.leadershipTransfer = new LeadershipTransfer(self, timeoutMs, consensus, state.members());
+        this.reads = new LinearizableReads(runtime, timeoutMs, consensus, applyLoop);
+        this.proposals =
+                new Proposals(runtime, self, timeoutMs, heap.commandBytes(), consensus, peers, info, responseMemory);
+        this.leaseRouter = new LeaseRouter(runtime, timeoutMs, consensus, peers, reads, leases);
+        this.leadershipTransfer = new LeadershipTransfer(runtime, self, timeoutMs, consensus, state.members());
         this.autopilot = new Autopilot(vertx, config, consensus::status, state, proposals::changeMembers);
         this.publisher = new MemberPublisher(vertx, address, peers, reads, proposals);
         this.spaceAlarm = new NoSpaceAlarm(vertx, files.directory().space(), state.alarms(), self, proposals);
@@ -216,11 +219,7 @@ public final class Member {
     }
 
     private void expire(byte[] body, long term) {
-        consensus.post(() -> {
-            if (!proposals.proposeAsLeader(CommandKind.LEASE_EXPIRE, body, term)) {
-                applyLoop.post(leases::expiryNotProposed);
-            }
-        });
+        applyLoop.proposeExpiry(body, term);
     }
 
     /** Starts all threads and listens for peers. Fails if the peer port is in use. */

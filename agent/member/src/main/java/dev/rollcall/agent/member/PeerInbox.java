@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Decodes messages from peers on the event loops and posts them to the raft thread. */
-record PeerInbox(
+public record PeerInbox(
         Consensus consensus,
         Supplier<Proposals> proposals,
         Supplier<LeaseRouter> leases,

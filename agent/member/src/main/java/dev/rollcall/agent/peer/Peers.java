@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * connections that it opened and only reads from those it accepted. {@link #send} and {@link #call} may be called from
  * any thread.
  */
-public final class Peers implements PeerCalls {
+public final class Peers implements PeerCalls, PeerTransport {
     private static final Logger log = LoggerFactory.getLogger(Peers.class);
     private static final int KEEPALIVE_SECONDS = 15;
     private static final int KEEPALIVE_PROBES = 9;
@@ -319,7 +319,7 @@ public final class Peers implements PeerCalls {
         return dialed;
     }
 
-    /** Sends an encoded consensus message, or drops it; Raft repeats it if necessary. */
+    @Override
     public void send(long to, byte[] message, boolean urgent) {
         Links peer = links.get(to);
         if (peer != null) {
@@ -327,7 +327,7 @@ public final class Peers implements PeerCalls {
         }
     }
 
-    /** Sends a piece of a snapshot, or drops it; the receiver requests it again. */
+    @Override
     public void sendSnapshot(long to, byte[] message) {
         Links peer = links.get(to);
         if (peer != null) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.rollcall.agent.member.api.NoMemberEvents;
+import dev.rollcall.agent.member.api.TestRuntime;
 import dev.rollcall.agent.member.consensus.Consensus;
 import dev.rollcall.agent.member.metrics.MemberEvents;
 import dev.rollcall.agent.peer.message.FrameType;
@@ -17,7 +18,7 @@ class PeerInboxTest {
     private static final MemberEvents NO_EVENTS = new NoMemberEvents();
 
     private final PeerInbox inbox = new PeerInbox(
-            new Consensus((where, cause) -> {}, NO_EVENTS, (task, delayMs) -> {}),
+            new Consensus(TestRuntime.REAL, (where, cause) -> {}, NO_EVENTS),
             () -> fail(ACCEPTED),
             () -> fail(ACCEPTED),
             () -> fail(ACCEPTED),

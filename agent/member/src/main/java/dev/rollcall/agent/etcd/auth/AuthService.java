@@ -110,7 +110,7 @@ public final class AuthService {
     /** @param first what the command creates, if it is the first of its kind; null if all members are known to support it */
     Future<byte[]> write(CommandKind kind, byte[] request, CallContext context, @Nullable String first) {
         return first != null
-                ? awaitSupport(kind, first, System.nanoTime())
+                ? awaitSupport(kind, first, shared.runtime().nanoTime())
                         .compose(now -> shared.writes().write(kind, request, context))
                 : shared.writes().write(kind, request, context);
     }
@@ -121,14 +121,14 @@ public final class AuthService {
         if (missing.isEmpty()) {
             return Future.succeededFuture();
         }
-        if (System.nanoTime() - sinceNanos > SUPPORT_WAIT_NANOS) {
+        if (shared.runtime().nanoTime() - sinceNanos > SUPPORT_WAIT_NANOS) {
             String members = missing.stream().map(Long::toHexString).collect(Collectors.joining(", "));
             throw new EtcdException(
                     GrpcStatus.FAILED_PRECONDITION,
                     "rollcall: the first " + first
                             + " needs all members to run, with this version: start or upgrade member " + members);
         }
-        return shared.vertx().timer(SUPPORT_CHECK_MS).compose(fired -> awaitSupport(kind, first, sinceNanos));
+        return shared.runtime().timer(SUPPORT_CHECK_MS).compose(fired -> awaitSupport(kind, first, sinceNanos));
     }
 
     private Future<byte[]> addUser(AuthUserAddRequest request, CallContext context) {

@@ -7,12 +7,12 @@ import dev.rollcall.agent.etcd.common.MemberComponents;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
 import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.net.platform.Platform;
 import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.auth.Principal;
-import io.vertx.core.Vertx;
 import org.jspecify.annotations.Nullable;
 
 /** Authentication of the clients of a member. */
@@ -32,13 +32,18 @@ public final class Authentication {
      * @param changed called on the apply thread when users, roles or permissions have changed
      */
     public Authentication(
-            Vertx vertx, MemberComponents parts, MemberConfig.Auth options, EtcdLimits limits, Runnable changed) {
+            MemberRuntime runtime,
+            MemberComponents parts,
+            MemberConfig.Auth options,
+            EtcdLimits limits,
+            Runnable changed) {
         this.parts = parts;
         AuthTable table = parts.store().auth();
         int threads = Math.max(1, Platform.CURRENT.processors() / 2);
-        this.workers = new ReadWorkers(vertx, "passwords", threads, PASSWORD_CHECKS_MAX, limits.requestTimeoutMs(), 0);
+        this.workers =
+                new ReadWorkers(runtime, "passwords", threads, PASSWORD_CHECKS_MAX, limits.requestTimeoutMs(), 0);
         this.passwords = new Passwords(workers, options.bcryptCost());
-        this.simpleTokens = new SimpleTokens(options.tokenTtl(), System::nanoTime, parts, limits, changed);
+        this.simpleTokens = new SimpleTokens(options.tokenTtl(), runtime::nanoTime, parts, limits, changed);
         MemberConfig.Jwt jwt = options.jwt();
         this.tokens = jwt == null
                 ? simpleTokens

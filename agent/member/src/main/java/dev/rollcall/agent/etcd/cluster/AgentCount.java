@@ -12,15 +12,16 @@ final class AgentCount {
 
     private final SharedComponents shared;
     private long leases;
-    private long countedNanos = System.nanoTime() - RECOUNT_NANOS;
+    private long countedNanos;
 
     AgentCount(SharedComponents shared) {
         this.shared = shared;
+        this.countedNanos = shared.runtime().nanoTime() - RECOUNT_NANOS;
     }
 
     synchronized long among(int members) {
-        if (System.nanoTime() - countedNanos >= RECOUNT_NANOS) {
-            countedNanos = System.nanoTime();
+        if (shared.runtime().nanoTime() - countedNanos >= RECOUNT_NANOS) {
+            countedNanos = shared.runtime().nanoTime();
             leases = shared.store().leases().countWithInstances();
         }
         return Math.min(leases, shared.openStreams().watchStreams.sum() * members);

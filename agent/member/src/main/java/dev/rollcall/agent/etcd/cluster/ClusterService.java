@@ -16,7 +16,6 @@ import dev.rollcall.storage.api.MemberUpdateRequest;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.member.MemberTable;
 import io.vertx.core.Future;
-import java.security.SecureRandom;
 import java.util.List;
 
 /**
@@ -28,7 +27,6 @@ public final class ClusterService {
     private final SharedComponents shared;
     private final AgentCount agents;
     private final MemberTable members;
-    private final SecureRandom random = new SecureRandom();
 
     public ClusterService(SharedComponents shared) {
         this.shared = shared;
@@ -50,7 +48,7 @@ public final class ClusterService {
     }
 
     private long newId() {
-        long id = random.nextLong();
+        long id = shared.runtime().random().nextLong();
         return id == 0 || members.get(id) != null || members.wasRemoved(id) ? newId() : id;
     }
 

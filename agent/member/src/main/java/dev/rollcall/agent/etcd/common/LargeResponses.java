@@ -5,6 +5,7 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.PartsReceiver;
 import dev.rollcall.agent.call.ResponseParts;
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -12,7 +13,6 @@ import dev.rollcall.storage.mvcc.ResponseEncoder;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import dev.rollcall.storage.mvcc.StateReplacedException;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -45,7 +45,7 @@ public final class LargeResponses {
     private static final long FIRST_RETRY_MS = 25;
     private static final long MAX_RETRY_MS = 400;
 
-    private final Vertx vertx;
+    private final MemberRuntime runtime;
     private final ReadWorkers workers;
     private final EtcdLimits limits;
     private final long maxHeldBytes;
@@ -54,18 +54,19 @@ public final class LargeResponses {
     private final LongAdder refused = new LongAdder();
 
     /** Until then, a response may be waiting for memory. */
-    private volatile long wantedUntilMs = nowMs();
+    private volatile long wantedUntilMs;
 
     /** The result of a worker. If it has neither, the read is repeated later. */
     private record Opened(byte @Nullable [] whole, @Nullable ResponseEncoder large) {}
 
     /** @param stallMs see {@link #STALL_MS} */
-    public LargeResponses(Vertx vertx, ReadWorkers workers, EtcdLimits limits, long stallMs) {
-        this.vertx = vertx;
+    public LargeResponses(MemberRuntime runtime, ReadWorkers workers, EtcdLimits limits, long stallMs) {
+        this.runtime = runtime;
         this.workers = workers;
         this.limits = limits;
         this.maxHeldBytes = limits.readResponseBytes() / 2;
         this.stallMs = stallMs;
+        this.wantedUntilMs = nowMs();
     }
 
     /** Memory of the responses that are being sent in parts. */
@@ -122,7 +123,7 @@ public final class LargeResponses {
                 report(context, "a read", "too many large responses are being sent: give the member more memory");
                 return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
             }
-            return vertx.timer(retryMs)
+            return runtime.timer(retryMs)
                     .compose(later -> read(context, open, deadlineMs, Math.min(2 * retryMs, MAX_RETRY_MS)));
         });
     }
@@ -165,8 +166,8 @@ public final class LargeResponses {
         return false;
     }
 
-    private static long nowMs() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    private long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(runtime.nanoTime());
     }
 
     private final class Parts implements ResponseParts {
@@ -181,7 +182,7 @@ public final class LargeResponses {
         Parts(ResponseEncoder encoder, CallContext context) {
             this.encoder = encoder;
             this.context = context;
-            this.timer = vertx.setPeriodic(Math.max(1, stallMs / URGENT_DIVISOR / 4), id -> check());
+            this.timer = runtime.setPeriodic(Math.max(1, stallMs / URGENT_DIVISOR / 4), id -> check());
         }
 
         @Override
@@ -236,7 +237,7 @@ public final class LargeResponses {
         private void end(EtcdException error) {
             if (ended == null) {
                 ended = error;
-                vertx.cancelTimer(timer);
+                runtime.cancelTimer(timer);
                 if (!reading) {
                     release();
                 }

@@ -29,7 +29,7 @@ public final class LeaderMonitor {
     /** Ends this stream when there has been no leader for too long. */
     public void add(ServedStream stream) {
         if (streams.isEmpty()) {
-            shared.vertx().setPeriodic(Math.max(1, leaderlessMs / CHECKS), this::check);
+            shared.runtime().setPeriodic(Math.max(1, leaderlessMs / CHECKS), this::check);
         }
         streams.add(stream);
     }
@@ -39,13 +39,13 @@ public final class LeaderMonitor {
         if (shared.member().info().soft().leader() != 0) {
             lostAtNanos = null;
         } else if (lostAtNanos == null) {
-            lostAtNanos = System.nanoTime();
-        } else if (System.nanoTime() - lostAtNanos >= TimeUnit.MILLISECONDS.toNanos(leaderlessMs)) {
+            lostAtNanos = shared.runtime().nanoTime();
+        } else if (shared.runtime().nanoTime() - lostAtNanos >= TimeUnit.MILLISECONDS.toNanos(leaderlessMs)) {
             List.copyOf(streams).forEach(stream -> stream.end(EtcdError.NO_LEADER.exception()));
             streams.clear();
         }
         if (streams.isEmpty()) {
-            shared.vertx().cancelTimer(timer);
+            shared.runtime().cancelTimer(timer);
             lostAtNanos = null;
         }
     }

@@ -1,10 +1,9 @@
 package dev.rollcall.agent.etcd.common;
 
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
-import io.vertx.core.WorkerExecutor;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -15,10 +14,9 @@ import java.util.function.Function;
  * Refuses reads when too many are running or queued, or their responses take too much memory. Any event loop.
  */
 public final class ReadWorkers {
-    /** Vert.x logs the stack of a thread that is busy for longer than this. */
-    private static final long LONGEST_READ_HOURS = 1;
 
-    private final WorkerExecutor threads;
+    private final MemberRuntime runtime;
+    private final MemberRuntime.Workers threads;
     private final int pendingMax;
     private final long waitNanos;
     private final AtomicInteger pending = new AtomicInteger();
@@ -29,8 +27,9 @@ public final class ReadWorkers {
      * @param waitMs limit of the time in the queue; a read that waited longer is refused, because its client has timed
      *     out
      */
-    public ReadWorkers(Vertx vertx, String name, int threads, int pendingMax, long waitMs, long budgetBytes) {
-        this.threads = vertx.createSharedWorkerExecutor(name, threads, LONGEST_READ_HOURS, TimeUnit.HOURS);
+    public ReadWorkers(MemberRuntime runtime, String name, int threads, int pendingMax, long waitMs, long budgetBytes) {
+        this.runtime = runtime;
+        this.threads = runtime.workers(name, threads);
         this.pendingMax = pendingMax;
         this.waitNanos = TimeUnit.MILLISECONDS.toNanos(waitMs);
         this.budget = new ReadBudget(budgetBytes);
@@ -48,7 +47,7 @@ public final class ReadWorkers {
 
     /** Runs the next step of a read that has begun, which is never refused. The caller limits their number. */
     <T> Future<T> resume(Callable<T> step) {
-        return threads.executeBlocking(step, false);
+        return threads.run(step);
     }
 
     /**
@@ -61,10 +60,10 @@ public final class ReadWorkers {
             return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         ReadBudget.Share share = budget.new Share();
-        long deadline = System.nanoTime() + waitNanos;
+        long deadline = runtime.nanoTime() + waitNanos;
         Callable<T> task = () -> {
             try {
-                if (System.nanoTime() - deadline >= 0) {
+                if (runtime.nanoTime() - deadline >= 0) {
                     throw EtcdError.TOO_MANY_REQUESTS.exception();
                 }
                 return read.apply(share);
@@ -72,6 +71,6 @@ public final class ReadWorkers {
                 pending.decrementAndGet();
             }
         };
-        return threads.executeBlocking(task, false).andThen(ended -> share.close());
+        return threads.run(task).andThen(ended -> share.close());
     }
 }

@@ -2,12 +2,12 @@ package dev.rollcall.agent.etcd.common;
 
 import com.google.protobuf.MessageLite;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.member.api.MemberRuntime;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 
 /** Components that the etcd services of one member share. */
 public record SharedComponents(
-        Vertx vertx,
+        MemberRuntime runtime,
         MemberComponents member,
         EtcdLimits limits,
         ResponseHeaders headers,

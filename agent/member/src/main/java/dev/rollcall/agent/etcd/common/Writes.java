@@ -1,6 +1,7 @@
 package dev.rollcall.agent.etcd.common;
 
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.ResponseHeader;
@@ -14,7 +15,12 @@ import java.util.Objects;
 
 /** Proposes writes and encodes their responses. Checks the apply backlog and the size of the request first. */
 public record Writes(
-        MemberComponents parts, Access access, ResponseHeaders headers, EtcdLimits limits, LargeResponses responses) {
+        MemberRuntime runtime,
+        MemberComponents parts,
+        Access access,
+        ResponseHeaders headers,
+        EtcdLimits limits,
+        LargeResponses responses) {
     /** Revision in responses of the Cluster service, which have none. */
     public static final long NO_REVISION = 0;
 
@@ -62,12 +68,12 @@ public record Writes(
             access.checkForwarded(principal, kind, body);
             principal = new Principal(principal.via(), principal.revision());
         }
-        long began = System.nanoTime();
+        long began = runtime.nanoTime();
         Future<CommandResult> outcome = body.length > limits.maxRequestBytes()
                 ? Future.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception())
                 : parts.proposer().propose(kind, body, principal, limits.timeoutMs(context.timeoutMs()));
         return outcome.onComplete(
-                ended -> parts.requestTimes().command(kind, ended.succeeded(), System.nanoTime() - began));
+                ended -> parts.requestTimes().command(kind, ended.succeeded(), runtime.nanoTime() - began));
     }
 
     private byte[] response(CommandResult outcome, long revision) {

@@ -68,14 +68,15 @@ public final class KvService {
     }
 
     private Future<byte[]> measure(boolean transaction, Supplier<Future<byte[]>> request) {
-        long began = System.nanoTime();
+        long began = shared.runtime().nanoTime();
         Future<byte[]> response;
         try {
             response = request.get();
         } catch (EtcdException e) {
             response = Future.failedFuture(e);
         }
-        return response.onComplete(ended -> times.read(transaction, ended.succeeded(), System.nanoTime() - began));
+        return response.onComplete(ended ->
+                times.read(transaction, ended.succeeded(), shared.runtime().nanoTime() - began));
     }
 
     private Future<byte[]> read(RangeRequest request, CallContext context) {
@@ -94,15 +95,15 @@ public final class KvService {
      * @param read returns null if the range is too large for an event loop and must be read by a worker
      */
     private <T> @Nullable T readMeasured(Supplier<@Nullable T> read) {
-        long began = System.nanoTime();
+        long began = shared.runtime().nanoTime();
         try {
             T result = read.get();
             if (result != null) {
-                times.range(true, System.nanoTime() - began);
+                times.range(true, shared.runtime().nanoTime() - began);
             }
             return result;
         } catch (EtcdException e) {
-            times.range(false, System.nanoTime() - began);
+            times.range(false, shared.runtime().nanoTime() - began);
             throw e;
         }
     }
@@ -183,14 +184,14 @@ public final class KvService {
             return Future.succeededFuture();
         }
         Promise<Void> done = Promise.promise();
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(shared.timeoutMs(context));
-        long timer = shared.vertx().setPeriodic(COMPACTION_CHECK_MS, id -> {
+        long deadlineNanos = shared.runtime().nanoTime() + TimeUnit.MILLISECONDS.toNanos(shared.timeoutMs(context));
+        long timer = shared.runtime().setPeriodic(COMPACTION_CHECK_MS, id -> {
             if (kv.compactFinished() >= revision) {
                 done.tryComplete();
-            } else if (System.nanoTime() - deadlineNanos >= 0) {
+            } else if (shared.runtime().nanoTime() - deadlineNanos >= 0) {
                 done.tryFail(EtcdError.TIMEOUT.exception());
             }
         });
-        return done.future().onComplete(ended -> shared.vertx().cancelTimer(timer));
+        return done.future().onComplete(ended -> shared.runtime().cancelTimer(timer));
     }
 }

@@ -16,8 +16,8 @@ import dev.rollcall.storage.apply.RequestChecks;
 import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.mvcc.RangeResult;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -38,7 +38,7 @@ public final class RangeStream extends ServedStream {
     private static final int PART_BYTES = 128 << 10;
     private static final ByteString NEXT_KEY_SUFFIX = ByteString.copyFrom(new byte[1]);
 
-    private final Context loop;
+    private final Executor loop;
     private final SharedComponents shared;
     private final KvStore kv;
     private final CallContext context;
@@ -51,7 +51,7 @@ public final class RangeStream extends ServedStream {
 
     public RangeStream(SharedComponents shared, CallContext context, StreamSink sink) {
         super(sink);
-        this.loop = shared.vertx().getOrCreateContext();
+        this.loop = shared.runtime().loop();
         this.shared = shared;
         this.kv = shared.store().kv();
         this.context = context;
@@ -158,7 +158,7 @@ public final class RangeStream extends ServedStream {
         } else if (bytes > PART_BYTES * 2) {
             keys = Math.max(1, keys / 2);
         }
-        loop.runOnContext(others -> readNext());
+        loop.execute(() -> readNext());
     }
 
     /** Sends the last part, which is the only one with a header and a count. */

@@ -42,13 +42,14 @@ public final class KeepAliveStream extends ServedStream {
     private final MemberInfo info;
     private final OpenStreams openStreams;
     private ArrayDeque<Renewal> pending = new ArrayDeque<>(1);
-    private long activeNanos = System.nanoTime();
+    private long activeNanos;
     private boolean halfClosed;
 
     public KeepAliveStream(SharedComponents shared, CallContext context, StreamSink sink) {
         super(sink);
         this.shared = shared;
         this.context = context;
+        this.activeNanos = shared.runtime().nanoTime();
         this.clock = shared.member().leaseClock();
         this.info = shared.member().info();
         this.openStreams = shared.openStreams();
@@ -65,11 +66,11 @@ public final class KeepAliveStream extends ServedStream {
         }
         ResponseHeader header = shared.headers().at(shared.store().kv().revision());
         long identifiedFrom = StoreIds.isAsked(request) ? info.commitIndex() : Long.MAX_VALUE;
-        boolean periodic = System.nanoTime() - activeNanos >= PAUSE_NANOS;
+        boolean periodic = shared.runtime().nanoTime() - activeNanos >= PAUSE_NANOS;
         Future<Long> ttl = periodic ? clock.renewPeriodic(id) : clock.renew(id);
         pending.add(new Renewal(header, id, identifiedFrom, ttl));
         ttl.onComplete(done -> {
-            activeNanos = System.nanoTime();
+            activeNanos = shared.runtime().nanoTime();
             sendResponses();
         });
     }

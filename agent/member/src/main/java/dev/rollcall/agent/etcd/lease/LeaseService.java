@@ -21,7 +21,6 @@ import dev.rollcall.storage.lease.LeaseTable;
 import dev.rollcall.storage.lease.LeaseView;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import io.vertx.core.Future;
-import java.security.SecureRandom;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -39,7 +38,6 @@ public final class LeaseService {
     private final SharedComponents shared;
     private final StoreViews store;
     private final ResponseHeaders headers;
-    private final SecureRandom random = new SecureRandom();
 
     public LeaseService(SharedComponents shared) {
         this.shared = shared;
@@ -65,7 +63,7 @@ public final class LeaseService {
     private long unusedId() {
         long id;
         do {
-            id = random.nextLong() & Long.MAX_VALUE;
+            id = shared.runtime().random().nextLong() & Long.MAX_VALUE;
         } while (id == 0 || store.leases().contains(id));
         return id;
     }

@@ -8,7 +8,6 @@ import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
 import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.AlarmRequest;
@@ -35,6 +34,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -158,15 +158,18 @@ public final class MaintenanceService {
             queued = own.future();
             hash(revision, own);
         }
-        return ContextLoop.completeOn(shared.vertx().getOrCreateContext(), queued);
+        Executor loop = shared.runtime().loop();
+        Promise<HashResult> onLoop = Promise.promise();
+        queued.onComplete(result -> loop.execute(() -> onLoop.handle(result)));
+        return onLoop.future();
     }
 
     private void hash(long revision, Promise<HashResult> result) {
         hashes.run(growth -> {
                     queuedHashes.remove(revision, result.future());
-                    long began = System.nanoTime();
+                    long began = shared.runtime().nanoTime();
                     HashResult hash = store.kv().hashKv(revision);
-                    shared.member().requestTimes().hash(System.nanoTime() - began);
+                    shared.member().requestTimes().hash(shared.runtime().nanoTime() - began);
                     return hash;
                 })
                 .onComplete(hash -> {

@@ -6,10 +6,10 @@ import dev.rollcall.agent.base.Failures;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.etcd.common.ServedStream;
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.agent.member.api.StateSnapshots;
 import dev.rollcall.net.text.Sha256;
 import dev.rollcall.storage.api.SnapshotResponse;
-import io.vertx.core.Vertx;
 import java.security.MessageDigest;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +26,7 @@ public final class SnapshotStream extends ServedStream {
     /** Size of a read from disk. */
     private static final int READ_BYTES = 16 * PIECE_BYTES;
 
-    private final Vertx vertx;
+    private final MemberRuntime runtime;
     private final StateSnapshots copies;
     private final MessageDigest sha = Sha256.create();
     private StateSnapshots.@Nullable Snapshot snapshot;
@@ -34,9 +34,9 @@ public final class SnapshotStream extends ServedStream {
     private boolean requested;
     private boolean reading;
 
-    public SnapshotStream(Vertx vertx, StateSnapshots copies, StreamSink sink) {
+    public SnapshotStream(MemberRuntime runtime, StateSnapshots copies, StreamSink sink) {
         super(sink);
-        this.vertx = vertx;
+        this.runtime = runtime;
         this.copies = copies;
     }
 
@@ -80,7 +80,7 @@ public final class SnapshotStream extends ServedStream {
             sha.update(bytes);
             return bytes;
         };
-        vertx.executeBlocking(readAndHash, false).onComplete(read -> {
+        runtime.workers().run(readAndHash).onComplete(read -> {
             reading = false;
             if (ended()) {
                 close(from);
@@ -115,7 +115,8 @@ public final class SnapshotStream extends ServedStream {
             done.close();
             return true;
         };
-        vertx.executeBlocking(delete, false)
+        runtime.workers()
+                .run(delete)
                 .onFailure(e -> LOG.warn("cannot delete a temporary snapshot file: {}", e.getMessage()));
     }
 

@@ -2,7 +2,7 @@ package dev.rollcall.agent.etcd.watch;
 
 import dev.rollcall.storage.mvcc.RevisionEvents;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class LargeRevision {
     private static final int STEP_EVENTS = 32_768;
 
-    private final Map<Watcher, List<WatchedEvent>> chosen = new HashMap<>();
+    private final Map<Watcher, List<WatchedEvent>> chosen = new LinkedHashMap<>();
     private final List<Watcher> postponed = new ArrayList<>();
     /** The one watcher that gets all its events above the limit, so that each step makes progress. */
     private @Nullable Watcher unlimited;

@@ -3,21 +3,22 @@ package dev.rollcall.agent.etcd.watch;
 import dev.rollcall.agent.base.Failures;
 import dev.rollcall.agent.etcd.common.ReadBudget;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import dev.rollcall.storage.mvcc.RevisionEvents;
 import dev.rollcall.storage.mvcc.RevisionFeed;
-import io.vertx.core.Context;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -51,7 +52,8 @@ final class UnsyncedWatchers {
     private static final int MAX_INLINE_EVENTS = 4_096;
 
     private final WatchHub hub;
-    private final Context context;
+    private final MemberRuntime runtime;
+    private final Executor loop;
     private final KvStore store;
     private final ReadWorkers workers;
     private final int stepRevisions;
@@ -67,9 +69,11 @@ final class UnsyncedWatchers {
     /** Next revision for the reader of history. */
     private long historyCursor;
 
-    UnsyncedWatchers(WatchHub hub, Context context, KvStore store, ReadWorkers workers, int stepRevisions) {
+    UnsyncedWatchers(
+            WatchHub hub, MemberRuntime runtime, Executor loop, KvStore store, ReadWorkers workers, int stepRevisions) {
         this.hub = hub;
-        this.context = context;
+        this.runtime = runtime;
+        this.loop = loop;
         this.store = store;
         this.workers = workers;
         this.stepRevisions = stepRevisions;
@@ -94,7 +98,7 @@ final class UnsyncedWatchers {
     void schedule() {
         if (!scheduled && !index.isEmpty()) {
             scheduled = true;
-            context.runOnContext(nothing -> step());
+            loop.execute(() -> step());
         }
     }
 
@@ -165,7 +169,7 @@ final class UnsyncedWatchers {
         readingHistory = true;
         long to = hub.nextRevision() - 1;
         Callable<List<RevisionEvents>> history = () -> feed.history(from, to, stepRevisions);
-        context.owner().executeBlocking(history, false).onComplete(read -> {
+        runtime.workers().run(history).onComplete(read -> {
             readingHistory = false;
             if (read.succeeded()) {
                 deliverHistory(feed, read.result(), from, to);
@@ -200,7 +204,7 @@ final class UnsyncedWatchers {
     private <T> void onWorker(List<Watcher> watchers, Callable<T> task, Consumer<T> then) {
         largeTasks++;
         watchers.forEach(watcher -> watcher.state = Watcher.State.RESOLVING);
-        context.owner().executeBlocking(task, false).onComplete(done -> {
+        runtime.workers().run(task).onComplete(done -> {
             largeTasks--;
             watchers.stream()
                     .filter(watcher -> watcher.state == Watcher.State.RESOLVING)
@@ -239,7 +243,7 @@ final class UnsyncedWatchers {
 
     /** Delivers these revisions to all watchers whose cursor is between {@code from} and {@code through}. */
     private void deliver(RevisionFeed feed, List<RevisionEvents> revisions, long from, long through) {
-        Map<Watcher, List<WatchedEvent>> eventsByWatcher = new HashMap<>();
+        Map<Watcher, List<WatchedEvent>> eventsByWatcher = new LinkedHashMap<>();
         receivers(from, through).forEach(watcher -> eventsByWatcher.put(watcher, new ArrayList<>()));
         for (WatchedEvent event : WatchedEvent.of(revisions)) {
             index.forEachOf(event, watcher -> {
@@ -254,7 +258,7 @@ final class UnsyncedWatchers {
 
     private void dispatch(RevisionFeed feed, Map<Watcher, List<WatchedEvent>> eventsByWatcher, long through) {
         Set<WatchedEvent> toResolve = new LinkedHashSet<>();
-        Map<Watcher, List<WatchedEvent>> unresolvedWatchers = new HashMap<>();
+        Map<Watcher, List<WatchedEvent>> unresolvedWatchers = new LinkedHashMap<>();
         eventsByWatcher.forEach((watcher, events) -> {
             List<WatchedEvent> unresolvedEvents = unresolvedEvents(watcher, events);
             if (unresolvedEvents.isEmpty()) {
@@ -315,7 +319,7 @@ final class UnsyncedWatchers {
 
     private void lookupFailed(Set<Watcher> unresolvedWatchers, EtcdException why) {
         if (EtcdError.TOO_MANY_REQUESTS.matches(why)) {
-            context.owner().setTimer(RETRY_MS, timer -> lookupDone());
+            runtime.setTimer(RETRY_MS, timer -> lookupDone());
             return;
         }
         boolean tooLarge = ReadBudget.isTooLarge(why);

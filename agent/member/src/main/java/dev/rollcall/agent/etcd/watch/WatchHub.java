@@ -1,16 +1,17 @@
 package dev.rollcall.agent.etcd.watch;
 
 import dev.rollcall.agent.etcd.common.ReadWorkers;
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.mvcc.RevisionEvents;
 import dev.rollcall.storage.mvcc.RevisionFeed;
-import io.vertx.core.Context;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -33,12 +34,13 @@ public final class WatchHub {
     private static final int WATCHERS_PER_PAUSE_MS = 128;
     private static final int MAX_PAUSE_MS = 4;
 
-    private final Context context;
+    private final MemberRuntime runtime;
+    private final Executor loop;
     private final KvStore store;
     private final int stepRevisions;
     private final WatcherIndex synced = new WatcherIndex();
     private final UnsyncedWatchers unsynced;
-    private final Set<WatchStream> streams = new HashSet<>();
+    private final Set<WatchStream> streams = new LinkedHashSet<>();
     private final AtomicBoolean woken = new AtomicBoolean();
     private volatile boolean active;
     /** Remaining size of previous values that may be looked up during the current delivery. */
@@ -47,17 +49,18 @@ public final class WatchHub {
     private long nextRevision;
     private boolean paused;
 
-    public WatchHub(Context context, KvStore store, ReadWorkers workers, int stepRevisions) {
-        this.context = context;
+    public WatchHub(MemberRuntime runtime, Executor loop, KvStore store, ReadWorkers workers, int stepRevisions) {
+        this.runtime = runtime;
+        this.loop = loop;
         this.store = store;
         this.stepRevisions = stepRevisions;
-        this.unsynced = new UnsyncedWatchers(this, context, store, workers, stepRevisions);
+        this.unsynced = new UnsyncedWatchers(this, runtime, loop, store, workers, stepRevisions);
     }
 
     /** Schedules the delivery of new revisions. Any thread. At most one task is queued on the event loop. */
     public void wake() {
         if (active && woken.compareAndSet(false, true)) {
-            context.runOnContext(nothing -> {
+            loop.execute(() -> {
                 if (!paused) {
                     drain();
                 }
@@ -67,7 +70,7 @@ public final class WatchHub {
 
     /** Checks the access of all watchers again, because users or permissions have changed. Any thread. */
     public void authChanged() {
-        context.runOnContext(nothing -> List.copyOf(streams).forEach(WatchStream::checkAccess));
+        loop.execute(() -> List.copyOf(streams).forEach(WatchStream::checkAccess));
     }
 
     void opened(WatchStream stream) {
@@ -172,7 +175,7 @@ public final class WatchHub {
             wake();
         } else if (pauseMs > 0 && !paused) {
             paused = true;
-            context.owner().setTimer(pauseMs, id -> {
+            runtime.setTimer(pauseMs, id -> {
                 paused = false;
                 drain();
             });

@@ -9,6 +9,7 @@ import dev.rollcall.agent.etcd.common.EtcdLimits;
 import dev.rollcall.agent.etcd.common.OpenStreams;
 import dev.rollcall.agent.etcd.common.ServedStream;
 import dev.rollcall.agent.etcd.common.SharedComponents;
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -18,12 +19,10 @@ import dev.rollcall.storage.api.WatchResponse;
 import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.mvcc.KeyInterval;
-import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +56,7 @@ public final class WatchStream extends ServedStream {
     /** The smallest key, used if the request has none. */
     private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[1]);
 
-    private final Vertx vertx;
+    private final MemberRuntime runtime;
     private final WatchHub hub;
     private final SharedComponents shared;
     private final EtcdLimits limits;
@@ -80,7 +79,7 @@ public final class WatchStream extends ServedStream {
         this.access = shared.access();
         this.context = context;
         this.checked = access.state();
-        this.vertx = shared.vertx();
+        this.runtime = shared.runtime();
         this.hub = hub;
         this.shared = shared;
         this.limits = shared.limits();
@@ -143,13 +142,13 @@ public final class WatchStream extends ServedStream {
         }
         if (watcher.notifyProgress && progressTimer == null) {
             long intervalMs = limits.watch().progressIntervalMs();
-            long jitterMs = ThreadLocalRandom.current().nextLong(intervalMs / 10 + 1);
-            progressTimer = vertx.setPeriodic(intervalMs + jitterMs, timer -> notifyIdleWatchers());
+            long jitterMs = runtime.random().nextLong(intervalMs / 10 + 1);
+            progressTimer = runtime.setPeriodic(intervalMs + jitterMs, timer -> notifyIdleWatchers());
         }
         long expiresMs = access.expiresMs(context);
         if (expiresMs != 0 && expiryTimer == null) {
             // Periodic, because the clock can be set.
-            expiryTimer = vertx.setPeriodic(EXPIRY_CHECK_MS, timer -> {
+            expiryTimer = runtime.setPeriodic(EXPIRY_CHECK_MS, timer -> {
                 if (System.currentTimeMillis() >= expiresMs) {
                     cancelDenied();
                 }
@@ -410,10 +409,10 @@ public final class WatchStream extends ServedStream {
         openStreams.watchStreams.decrement();
         watchers.clear();
         if (expiryTimer != null) {
-            vertx.cancelTimer(expiryTimer);
+            runtime.cancelTimer(expiryTimer);
         }
         if (progressTimer != null) {
-            vertx.cancelTimer(progressTimer);
+            runtime.cancelTimer(progressTimer);
         }
     }
 }

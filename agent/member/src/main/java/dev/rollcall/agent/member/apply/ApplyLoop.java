@@ -1,5 +1,6 @@
 package dev.rollcall.agent.member.apply;
 
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.agent.member.api.RevisionNotifier;
 import dev.rollcall.agent.member.consensus.CompletionBatch;
 import dev.rollcall.agent.member.consensus.Consensus;
@@ -14,9 +15,10 @@ import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.raft.core.SoftState;
+import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.CommandResult;
 import dev.rollcall.storage.apply.ReplicatedState;
-import dev.rollcall.storage.sqlite.SqliteState;
+import dev.rollcall.storage.apply.StateBatch;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
@@ -25,7 +27,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,11 +40,21 @@ public final class ApplyLoop
     /** Further ticks are dropped: leases must not expire because of time that a blocked apply thread has missed. */
     private static final int MAX_PENDING_TICKS = 10;
 
+    /** The state file, as seen by the apply thread. */
+    public interface StateFile {
+        /** Queues a batch for the current file, and calls {@link ApplyLoop#flushed} once it is written. May block. */
+        void submit(StateBatch batch);
+
+        /** Replaces the file and the state by those of a received snapshot. */
+        void install(SnapshotMeta snapshot);
+    }
+
     private record PendingReads(long index, List<Consumer<CompletionBatch>> actions) {}
 
+    private final MemberRuntime runtime;
     private final SerialExecutor executor;
     private final ReplicatedState state;
-    private final Function<SnapshotMeta, SqliteState> installer;
+    private final StateFile file;
     private final Consensus consensus;
     private final LeaderLeases leases;
     private final ResponseMemory responseMemory;
@@ -54,7 +65,7 @@ public final class ApplyLoop
     private final CompletionBatch responses = new CompletionBatch();
     private final AtomicInteger pendingTicks = new AtomicInteger();
     private @Nullable Proposals proposals;
-    private volatile SqliteState file;
+
     private int generation;
     private long lastTerm;
     private long published;
@@ -66,13 +77,12 @@ public final class ApplyLoop
     private volatile long applied;
 
     /**
-     * @param installer replaces {@code state} by a received snapshot and returns its state file
      * @param membersChanged called on the apply thread after a batch that changed the members table, must not block
      */
     public ApplyLoop(
+            MemberRuntime runtime,
             ReplicatedState state,
-            SqliteState file,
-            Function<SnapshotMeta, SqliteState> installer,
+            StateFile file,
             Consensus consensus,
             LeaderLeases leases,
             ResponseMemory responseMemory,
@@ -84,7 +94,7 @@ public final class ApplyLoop
         this.membersVersion = state.members().version();
         this.state = state;
         this.file = file;
-        this.installer = installer;
+        this.runtime = runtime;
         this.consensus = consensus;
         this.leases = leases;
         this.responseMemory = responseMemory;
@@ -92,7 +102,7 @@ public final class ApplyLoop
         this.lastTerm = state.appliedTerm();
         this.published = state.kv().revision();
         // Lease time is driven by the raft thread's ticks. This interval only limits how long the thread sleeps.
-        this.executor = new SerialExecutor("apply", TimeUnit.SECONDS.toNanos(1), this, fatal);
+        this.executor = new SerialExecutor(runtime, "apply", TimeUnit.SECONDS.toNanos(1), this, fatal);
     }
 
     public void start(Proposals pending) {
@@ -109,9 +119,17 @@ public final class ApplyLoop
         return applied;
     }
 
-    /** Any thread. */
-    public void post(Runnable task) {
-        executor.post(task);
+    /** Proposes the expiry of leases, unless this member is no longer the leader of this term. */
+    public void proposeExpiry(byte[] body, long term) {
+        consensus.post(() -> {
+            if (!proposals().proposeAsLeader(CommandKind.LEASE_EXPIRE, body, term)) {
+                executor.post(leases::expiryNotProposed);
+            }
+        });
+    }
+
+    private Proposals proposals() {
+        return Objects.requireNonNull(proposals, "apply: tasks run before start()");
     }
 
     @Override
@@ -120,9 +138,9 @@ public final class ApplyLoop
     }
 
     private void applyBatch(List<Entry> committed) {
-        Proposals pending = Objects.requireNonNull(proposals, "apply: tasks run before start()");
+        Proposals pending = proposals();
         for (Entry entry : committed) {
-            long beganNanos = System.nanoTime();
+            long beganNanos = runtime.nanoTime();
             CommandResult outcome = state.apply(entry, responseMemory);
             if (entry.term() > lastTerm) {
                 lastTerm = entry.term();
@@ -133,7 +151,7 @@ public final class ApplyLoop
                 consensus.configure(state.members().membership(), generation);
             }
             if (outcome != null) {
-                events.applied(outcome.kind(), outcome.error() == null, System.nanoTime() - beganNanos);
+                events.applied(outcome.kind(), outcome.error() == null, runtime.nanoTime() - beganNanos);
                 pending.completed(outcome, responses);
             }
         }
@@ -151,7 +169,7 @@ public final class ApplyLoop
      * Installs a snapshot. Entries queued before it are already applied or dropped; later entries follow the snapshot.
      */
     private void install(SnapshotMeta snapshot) {
-        file = installer.apply(snapshot);
+        file.install(snapshot);
         hasUnsealedChanges = false;
         compactingSinceNanos = 0;
         generation++;
@@ -185,13 +203,13 @@ public final class ApplyLoop
         if (!state.compactionPending()) {
             return;
         }
-        long beganNanos = System.nanoTime();
+        long beganNanos = runtime.nanoTime();
         if (compactingSinceNanos == 0) {
             compactingSinceNanos = beganNanos;
         }
         state.compactStep(COMPACTION_ROWS);
         hasUnsealedChanges = true;
-        long endedNanos = System.nanoTime();
+        long endedNanos = runtime.nanoTime();
         events.compactionStep(endedNanos - beganNanos);
         if (!state.compactionPending()) {
             events.compacted(endedNanos - compactingSinceNanos);

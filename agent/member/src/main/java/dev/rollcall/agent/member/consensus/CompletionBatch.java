@@ -1,9 +1,10 @@
 package dev.rollcall.agent.member.consensus;
 
-import io.vertx.core.Context;
 import java.util.ArrayList;
-import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,11 +12,11 @@ import org.jspecify.annotations.Nullable;
  * are flushed together. Not thread-safe.
  */
 public final class CompletionBatch {
-    private final IdentityHashMap<Context, List<Runnable>> byLoop = new IdentityHashMap<>();
+    private final Map<Executor, List<Runnable>> byLoop = new LinkedHashMap<>();
     private final List<Runnable> direct = new ArrayList<>();
 
     /** @param loop the caller's event loop, null if it is on another thread */
-    public void add(@Nullable Context loop, Runnable completion) {
+    public void add(@Nullable Executor loop, Runnable completion) {
         if (loop == null) {
             direct.add(completion);
         } else {
@@ -26,7 +27,7 @@ public final class CompletionBatch {
     /** Posts all collected completions to their event loops. */
     public void flush() {
         if (!byLoop.isEmpty()) {
-            byLoop.forEach((loop, completions) -> loop.runOnContext(v -> completions.forEach(Runnable::run)));
+            byLoop.forEach((loop, completions) -> loop.execute(() -> completions.forEach(Runnable::run)));
             byLoop.clear();
         }
         if (!direct.isEmpty()) {

@@ -1,7 +1,8 @@
 package dev.rollcall.agent.member.consensus;
 
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.agent.member.metrics.MemberEvents;
-import dev.rollcall.agent.peer.Peers;
+import dev.rollcall.agent.peer.PeerTransport;
 import dev.rollcall.raft.codec.MessageCodec;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.Membership;
@@ -17,12 +18,10 @@ import dev.rollcall.storage.apply.Command;
 import dev.rollcall.storage.sqlite.SnapshotCounts;
 import dev.rollcall.storage.sqlite.SqliteLog;
 import dev.rollcall.storage.sqlite.SqliteSnapshots;
-import io.vertx.core.Context;
-import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,8 +56,9 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
 
     /** What the raft thread calls. These objects need this one for their construction. */
     public record Parts(
-            RaftDriver driver, Peers peers, Applier applier, LinearizableReads reads, MemberChanges changes) {}
+            RaftDriver driver, PeerTransport peers, Applier applier, LinearizableReads reads, MemberChanges changes) {}
 
+    private final MemberRuntime runtime;
     private final SerialExecutor executor;
     /** Number of tasks that an event loop has posted since its last inline run; 0 if none is scheduled. */
     private final ThreadLocal<int[]> postedTasks = ThreadLocal.withInitial(() -> new int[1]);
@@ -83,12 +83,13 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
 
     private volatile @Nullable RaftStatus status;
 
-    /** @param timer runs a task on any thread after a number of milliseconds */
-    public Consensus(Fatal fatal, MemberEvents events, ObjLongConsumer<Runnable> timer) {
+    public Consensus(MemberRuntime runtime, Fatal fatal, MemberEvents events) {
+        this.runtime = runtime;
+
         this.fatal = fatal;
         this.events = events;
-        this.executor = new SerialExecutor("raft", TICK_NANOS, this, fatal);
-        this.batcher = new ProposalBatcher(() -> timer.accept(() -> post(() -> {}), ProposalBatcher.DELAY_MAX_MS));
+        this.executor = new SerialExecutor(runtime, "raft", TICK_NANOS, this, fatal);
+        this.batcher = new ProposalBatcher(() -> runtime.setTimer(ProposalBatcher.DELAY_MAX_MS, id -> post(() -> {})));
     }
 
     /** Connects the components. Must be called before {@link #start}. */
@@ -113,7 +114,7 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
             return true;
         }
         Long lostNanos = leaderChangedNanos;
-        return lostNanos != null && System.nanoTime() - lostNanos < TimeUnit.MILLISECONDS.toNanos(ms);
+        return lostNanos != null && runtime.nanoTime() - lostNanos < TimeUnit.MILLISECONDS.toNanos(ms);
     }
 
     /** Whether this member has known no leader since its start. Any thread. */
@@ -142,14 +143,14 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
 
     /** Wakes the raft thread. An event loop first reads all pending input, then runs a small number of tasks itself. */
     private void wake() {
-        Context here = Context.isOnEventLoopThread() ? Vertx.currentContext() : null;
+        Executor here = runtime.eventLoopThread() != null ? runtime.callerLoop() : null;
         if (here == null) {
             executor.wake();
             return;
         }
         int[] count = postedTasks.get();
         if (count[0]++ == 0) {
-            here.runOnContext(v -> {
+            here.execute(() -> {
                 int tasks = count[0];
                 count[0] = 0;
                 if (tasks <= INLINE_TASKS_MAX) {
@@ -247,7 +248,7 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
         ticks = (ticks + 1) % TICKS_PER_TIMER;
         required(parts).applier.tick(ticks == 0);
         if (ticks == 0) {
-            long now = System.nanoTime();
+            long now = runtime.nanoTime();
             components.forEach(component -> component.onTimer(now));
         }
     }
@@ -269,7 +270,7 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
         if (now != null) {
             changed = null;
             if (now.leader() != lastLeader) {
-                leaderChangedNanos = System.nanoTime();
+                leaderChangedNanos = runtime.nanoTime();
                 lastLeader = now.leader();
                 events.leaderChanged(now);
             }
@@ -284,13 +285,13 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
             batcher.run(); // a follower only forwards them, and the log of a single member groups them itself
         } else {
             RaftStatus now = driver().status();
-            batcher.runIfDue(now.lastIndex() - now.commit(), System.nanoTime());
+            batcher.runIfDue(now.lastIndex() - now.commit(), runtime.nanoTime());
         }
     }
 
     @Override
     public void send(List<Message> messages) {
-        Peers out = required(parts).peers;
+        PeerTransport out = required(parts).peers;
         for (Message message : messages) {
             if (message instanceof Message.SnapshotChunk) {
                 out.sendSnapshot(message.to(), MessageCodec.encode(message));

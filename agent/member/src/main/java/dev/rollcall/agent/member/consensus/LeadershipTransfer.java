@@ -1,34 +1,37 @@
 package dev.rollcall.agent.member.consensus;
 
 import dev.rollcall.agent.member.api.LeaderMover;
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.member.MemberTable;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Leadership transfers in progress and their callers. Runs on the raft thread, except {@link #moveLeader}. */
 public final class LeadershipTransfer implements LeaderMover, RaftComponent {
     private record PendingTransfer(
-            long target, long deadlineNanos, @Nullable Context loop, Promise<Void> promise) {}
+            long target, long deadlineNanos, @Nullable Executor loop, Promise<Void> promise) {}
 
     private final long self;
+    private final MemberRuntime runtime;
     private final long requestTimeoutMs;
     private final Consensus consensus;
     private final MemberTable members;
     private final CompletionBatch responses = new CompletionBatch();
     private List<PendingTransfer> pending = new ArrayList<>();
 
-    public LeadershipTransfer(long self, long requestTimeoutMs, Consensus consensus, MemberTable members) {
+    public LeadershipTransfer(
+            MemberRuntime runtime, long self, long requestTimeoutMs, Consensus consensus, MemberTable members) {
         this.self = self;
+        this.runtime = runtime;
         this.requestTimeoutMs = requestTimeoutMs;
         this.consensus = consensus;
         this.members = members;
@@ -37,8 +40,8 @@ public final class LeadershipTransfer implements LeaderMover, RaftComponent {
     @Override
     public Future<Void> moveLeader(long target, long timeoutMs) {
         long wait = timeoutMs <= 0 ? requestTimeoutMs : Math.min(timeoutMs, requestTimeoutMs);
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait);
-        PendingTransfer call = new PendingTransfer(target, deadlineNanos, Vertx.currentContext(), Promise.promise());
+        long deadlineNanos = runtime.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait);
+        PendingTransfer call = new PendingTransfer(target, deadlineNanos, runtime.callerLoop(), Promise.promise());
         consensus.post(() -> begin(call));
         return call.promise().future();
     }
@@ -59,7 +62,7 @@ public final class LeadershipTransfer implements LeaderMover, RaftComponent {
 
     @Override
     public void leadership(SoftState now) {
-        completeTransfers(System.nanoTime());
+        completeTransfers(runtime.nanoTime());
     }
 
     @Override

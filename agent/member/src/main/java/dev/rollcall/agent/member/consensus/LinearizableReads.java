@@ -1,17 +1,19 @@
 package dev.rollcall.agent.member.consensus;
 
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.agent.member.api.ReadIndex;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.EtcdError;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -35,6 +37,10 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
 
     private record Pending(long deadlineNanos, Consumer<CompletionBatch> confirmed, Runnable failed) {}
 
+    /** The reads of a confirmed round, which wait for the apply thread. It may be blocked, or lack their entry for long. */
+    private record Confirmed(List<Pending> reads, AtomicBoolean applied) {}
+
+    private final MemberRuntime runtime;
     private final long requestTimeoutMs;
     private final RaftPort raft;
     private final Applied applied;
@@ -44,14 +50,16 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
     private final LongAdder timedOut = new LongAdder();
     private final LongAdder failures = new LongAdder();
     private final CompletionBatch responses = new CompletionBatch();
-    private List<Pending> inRound = List.of();
+    private final Queue<Confirmed> unapplied = new ArrayDeque<>();
+    private List<Pending> inRound = new ArrayList<>();
     /** Id of the current round, 0 if there is none. */
     private long round;
 
     private long lastRound;
     private volatile boolean stopped;
 
-    public LinearizableReads(long requestTimeoutMs, RaftPort raft, Applied applied) {
+    public LinearizableReads(MemberRuntime runtime, long requestTimeoutMs, RaftPort raft, Applied applied) {
+        this.runtime = runtime;
         this.requestTimeoutMs = requestTimeoutMs;
         this.raft = raft;
         this.applied = applied;
@@ -89,12 +97,12 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
         if (pendingCount.get() >= MAX_WAITING) {
             return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
-        Context loop = Vertx.currentContext();
+        Executor loop = runtime.callerLoop();
         Promise<Void> promise = Promise.promise();
         long wait = timeoutMs <= 0 ? requestTimeoutMs : Math.min(timeoutMs, requestTimeoutMs);
         pendingCount.incrementAndGet();
         Pending read = new Pending(
-                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait),
+                runtime.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait),
                 out -> out.add(loop, promise::tryComplete),
                 () -> responses.add(loop, () -> promise.tryFail(EtcdError.TIMEOUT.exception())));
         if (!(mayWait && periodic.hold(read))) {
@@ -109,7 +117,7 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
      * has applied the returned index, and, on a leader, that it is still leader. Any thread.
      *
      * @param confirmed runs on the apply thread
-     * @param failed runs on the raft thread if the deadline passes first
+     * @param failed runs on the raft thread if the deadline passes first. {@code confirmed} may still follow
      */
     public void confirm(long deadlineNanos, Consumer<CompletionBatch> confirmed, Runnable failed) {
         pendingCount.incrementAndGet();
@@ -119,12 +127,11 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
     @Override
     public void beforeFlush() {
         if (round == 0 && !queued.isEmpty()) {
-            List<Pending> now = new ArrayList<>(inRound);
+
             Pending next;
             while ((next = queued.poll()) != null) {
-                now.add(next);
+                inRound.add(next);
             }
-            inRound = now;
             startRound();
         }
         responses.flush();
@@ -137,10 +144,18 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
 
     void ready(long id, long index) {
         if (id == round) {
-            List<Consumer<CompletionBatch>> actions = new ArrayList<>(inRound.size());
+            int count = inRound.size();
+            Confirmed confirmed = new Confirmed(inRound, new AtomicBoolean());
+            List<Consumer<CompletionBatch>> actions = new ArrayList<>(count + 1);
+            // The apply thread holds them also after their timeout, so they count for the limit until then.
+            actions.add(out -> {
+                confirmed.applied().set(true);
+                pendingCount.addAndGet(-count);
+            });
             inRound.forEach(read -> actions.add(read.confirmed()));
-            pendingCount.addAndGet(-inRound.size());
-            inRound = List.of();
+            forgetApplied();
+            unapplied.add(confirmed);
+            inRound = new ArrayList<>();
             round = 0;
             applied.whenApplied(index, actions);
             if (!queued.isEmpty()) {
@@ -164,20 +179,31 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
     @Override
     public void onTimer(long nowNanos) {
         periodic.release(queued);
-        if (!inRound.isEmpty() && inRound.stream().anyMatch(read -> read.deadlineNanos() - nowNanos <= 0)) {
-            List<Pending> rest = new ArrayList<>();
-            for (Pending read : inRound) {
-                if (read.deadlineNanos() - nowNanos <= 0) {
-                    pendingCount.decrementAndGet();
-                    timedOut.increment();
-                    read.failed().run();
-                } else {
-                    rest.add(read);
-                }
-            }
-            inRound = rest;
-        }
+        pendingCount.addAndGet(-failOverdue(inRound, nowNanos));
+        forgetApplied();
+        unapplied.forEach(confirmed -> failOverdue(confirmed.reads(), nowNanos));
+        unapplied.removeIf(confirmed -> confirmed.reads().isEmpty());
         retry();
+    }
+
+    private void forgetApplied() {
+        while (!unapplied.isEmpty() && unapplied.element().applied().get()) {
+            unapplied.remove();
+        }
+    }
+
+    /** Removes them from the list, and returns their number. */
+    private int failOverdue(List<Pending> reads, long nowNanos) {
+        int before = reads.size();
+        reads.removeIf(read -> {
+            boolean overdue = read.deadlineNanos() - nowNanos <= 0;
+            if (overdue) {
+                read.failed().run();
+            }
+            return overdue;
+        });
+        timedOut.add((long) before - reads.size());
+        return before - reads.size();
     }
 
     private void retry() {
@@ -192,6 +218,9 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
         periodic.release(queued);
         inRound.forEach(read -> read.failed().run());
         queued.forEach(read -> read.failed().run());
+        forgetApplied();
+        unapplied.forEach(
+                confirmed -> confirmed.reads().forEach(read -> read.failed().run()));
         responses.flush();
     }
 }

@@ -3,9 +3,8 @@ package dev.rollcall.agent.member.consensus;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.CommandResult;
 import dev.rollcall.storage.auth.Principal;
-import io.vertx.core.Context;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** A proposed command whose caller waits until this member has applied it. */
@@ -15,7 +14,7 @@ final class PendingProposal {
     final byte[] body;
     final Principal principal;
     final long deadlineNanos;
-    final @Nullable Context loop = Vertx.currentContext(); // of the caller, which creates this object
+    final @Nullable Executor loop;
     final Promise<CommandResult> promise = Promise.promise();
     /** Term of the leader that received the command, 0 if none has. Raft thread only. */
     long term;
@@ -27,7 +26,14 @@ final class PendingProposal {
      */
     boolean maybeInSnapshot;
 
-    PendingProposal(long requestId, CommandKind kind, byte[] body, Principal principal, long deadlineNanos) {
+    PendingProposal(
+            long requestId,
+            CommandKind kind,
+            byte[] body,
+            Principal principal,
+            long deadlineNanos,
+            @Nullable Executor loop) {
+        this.loop = loop;
         this.requestId = requestId;
         this.kind = kind;
         this.body = body;

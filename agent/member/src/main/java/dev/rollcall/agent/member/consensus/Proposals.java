@@ -2,6 +2,7 @@ package dev.rollcall.agent.member.consensus;
 
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.agent.member.api.Proposer;
 import dev.rollcall.agent.peer.PeerCalls;
 import dev.rollcall.agent.peer.message.Forward;
@@ -17,7 +18,6 @@ import dev.rollcall.storage.apply.CommandResult;
 import dev.rollcall.storage.auth.Principal;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.Queue;
@@ -48,6 +48,7 @@ public final class Proposals implements Proposer, RaftComponent {
     /** A command is small if it takes at most this fraction of {@link #maxWaitingBytes}. */
     private static final int SMALL_PART = 128;
 
+    private final MemberRuntime runtime;
     private final long self;
     private final long maxWaitingBytes;
     private final AtomicLong pendingBytes = new AtomicLong();
@@ -57,7 +58,7 @@ public final class Proposals implements Proposer, RaftComponent {
     private final MemberInfo info;
     private final ResponseMemory responseMemory;
     private final Map<Long, PendingProposal> pending = new ConcurrentHashMap<>();
-    private final AtomicLong ids = new AtomicLong(new SecureRandom().nextLong());
+    private final AtomicLong ids;
     private final AtomicLong failures = new AtomicLong();
     private final Queue<PendingProposal> retries = new ArrayDeque<>();
     private final CompletionBatch responses = new CompletionBatch();
@@ -68,6 +69,7 @@ public final class Proposals implements Proposer, RaftComponent {
      * @param responseMemory budget for unsent responses
      */
     public Proposals(
+            MemberRuntime runtime,
             long self,
             long requestTimeoutMs,
             long maxWaitingBytes,
@@ -75,6 +77,8 @@ public final class Proposals implements Proposer, RaftComponent {
             PeerCalls peers,
             MemberInfo info,
             ResponseMemory responseMemory) {
+        this.runtime = runtime;
+        this.ids = new AtomicLong(runtime.random().nextLong());
         this.self = self;
         this.maxWaitingBytes = maxWaitingBytes;
         this.requestTimeoutMs = requestTimeoutMs;
@@ -96,8 +100,9 @@ public final class Proposals implements Proposer, RaftComponent {
             return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         long wait = timeoutMs <= 0 ? requestTimeoutMs : Math.min(timeoutMs, requestTimeoutMs);
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait);
-        PendingProposal proposal = new PendingProposal(ids.incrementAndGet(), kind, body, principal, deadlineNanos);
+        long deadlineNanos = runtime.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait);
+        PendingProposal proposal =
+                new PendingProposal(ids.incrementAndGet(), kind, body, principal, deadlineNanos, runtime.callerLoop());
         pending.put(proposal.requestId, proposal);
         pendingBytes.addAndGet(body.length);
         raft.postProposal(() -> route(proposal), body.length);

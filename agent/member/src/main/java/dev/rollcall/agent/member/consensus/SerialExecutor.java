@@ -1,10 +1,10 @@
 package dev.rollcall.agent.member.consensus;
 
+import dev.rollcall.agent.member.api.MemberRuntime;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Runs tasks one at a time, in submission order. It also runs a timer, and calls {@link Work#afterBatch} after each
@@ -44,7 +44,9 @@ public final class SerialExecutor {
 
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicInteger droppable = new AtomicInteger();
-    private final Thread thread;
+    private final MemberRuntime runtime;
+    private final String name;
+    private final MemberRuntime.StepThread thread;
     private final long tickNanos;
     private final Work work;
     private final Fatal fatal;
@@ -63,16 +65,17 @@ public final class SerialExecutor {
 
     private volatile boolean stopping;
 
-    public SerialExecutor(String name, long tickNanos, Work work, Fatal fatal) {
+    public SerialExecutor(MemberRuntime runtime, String name, long tickNanos, Work work, Fatal fatal) {
         this.tickNanos = tickNanos;
         this.work = work;
         this.fatal = fatal;
-        this.thread = new Thread(this::run, name);
-        this.thread.setDaemon(true);
+        this.runtime = runtime;
+        this.name = name;
+        this.thread = runtime.newThread(name, this::step);
     }
 
     public void start() {
-        nextTickNanos = System.nanoTime() + tickNanos;
+        nextTickNanos = runtime.nanoTime() + tickNanos;
         wakeUpNanos = nextTickNanos;
         running.set(false);
         thread.start();
@@ -93,7 +96,7 @@ public final class SerialExecutor {
     public void wake() {
         // A thread that is running tasks checks the queue again before it leaves.
         if (idle && !running.get()) {
-            LockSupport.unpark(thread);
+            thread.unpark();
         }
     }
 
@@ -114,10 +117,10 @@ public final class SerialExecutor {
             }
             running.set(false);
             if (sleepsTooLong || ownThreadWaits || stopping || !tasks.isEmpty()) {
-                LockSupport.unpark(thread);
+                thread.unpark();
             }
         } else if (!tasks.isEmpty()) {
-            LockSupport.unpark(thread);
+            thread.unpark();
         }
     }
 
@@ -127,7 +130,7 @@ public final class SerialExecutor {
 
     private void fail(Throwable cause) {
         stopping = true; // no thread runs tasks after this
-        fatal.stop("thread " + thread.getName(), cause);
+        fatal.stop("thread " + name, cause);
     }
 
     /** Queues a task unless {@code limit} tasks of this kind are queued; then it returns false. Any thread. */
@@ -146,44 +149,38 @@ public final class SerialExecutor {
     /** Runs the tasks posted before, then ends the thread. */
     public void stop() {
         post(() -> stopping = true);
-        try {
-            thread.join(5_000);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        thread.join();
     }
 
-    private void run() {
-        acquire();
-        while (!stopping) {
-            boolean busy = false;
-            try {
-                busy = runBatch();
-                if (busy) {
-                    work.afterBatch();
-                }
-                wakeUpNanos = idleUntilNanos();
-            } catch (Throwable e) {
-                fail(e);
-            }
-            long untilNanos = wakeUpNanos;
-            running.set(false);
-            if (!busy) {
-                park(untilNanos - System.nanoTime());
-            }
-            acquire();
-        }
-        // Keep running set: after this thread has ended, no other may run tasks.
-    }
-
-    private void acquire() {
-        while (!tryAcquire()) {
+    /** Runs a batch on the own thread, and returns for how long that thread may pause. */
+    private long step() {
+        idle = false;
+        ownThreadWaits = false;
+        if (!tryAcquire()) {
             ownThreadWaits = true;
-            if (running.get()) {
-                LockSupport.parkNanos(this, RUNNING_CHECK_NANOS);
-            }
-            ownThreadWaits = false;
+            return running.get() ? RUNNING_CHECK_NANOS : 0;
         }
+        if (stopping) {
+            // Keep running set: after this thread has ended, no other may run tasks.
+            return MemberRuntime.StepThread.END;
+        }
+        boolean busy = false;
+        try {
+            busy = runBatch();
+            if (busy) {
+                work.afterBatch();
+            }
+            wakeUpNanos = idleUntilNanos();
+        } catch (Throwable e) {
+            fail(e);
+        }
+        long untilNanos = wakeUpNanos;
+        running.set(false);
+        if (busy) {
+            return 0;
+        }
+        idle = true;
+        return tasks.isEmpty() ? Math.max(0, untilNanos - runtime.nanoTime()) : 0;
     }
 
     private long idleUntilNanos() {
@@ -191,7 +188,7 @@ public final class SerialExecutor {
     }
 
     private boolean runTicks() {
-        long nowNanos = System.nanoTime();
+        long nowNanos = runtime.nanoTime();
         int ticks = 0;
         for (; nowNanos - nextTickNanos >= 0 && !stopping; ticks++) {
             nextTickNanos = (ticks == MAX_TICKS - 1 ? nowNanos : nextTickNanos) + tickNanos;
@@ -209,13 +206,5 @@ public final class SerialExecutor {
             done++;
         }
         return ticked || done > 0;
-    }
-
-    private void park(long nanos) {
-        idle = true;
-        if (tasks.isEmpty()) {
-            LockSupport.parkNanos(this, nanos);
-        }
-        idle = false;
     }
 }

@@ -1,12 +1,13 @@
 package dev.rollcall.agent.member.disk;
 
+import dev.rollcall.agent.member.apply.ApplyLoop;
 import dev.rollcall.agent.member.consensus.Fatal;
 import dev.rollcall.agent.member.membership.MemberFiles;
 import dev.rollcall.raft.core.SnapshotMeta;
+import dev.rollcall.storage.apply.StateBatch;
 import dev.rollcall.storage.sqlite.Checkpointer;
 import dev.rollcall.storage.sqlite.SqliteSnapshots;
 import dev.rollcall.storage.sqlite.SqliteState;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * Replaces the state file by the one of a received snapshot. Runs on the apply thread between two batches; slow steps
  * run before or after on other threads.
  */
-public final class SnapshotInstaller implements Function<SnapshotMeta, SqliteState> {
+public final class SnapshotInstaller implements ApplyLoop.StateFile {
     private static final Logger log = LoggerFactory.getLogger(SnapshotInstaller.class);
 
     private final MemberFiles files;
@@ -41,9 +42,13 @@ public final class SnapshotInstaller implements Function<SnapshotMeta, SqliteSta
         file.start(flushed, cause -> fatal.stop("the state writer", cause));
     }
 
-    /** @return the new state file */
     @Override
-    public SqliteState apply(SnapshotMeta snapshot) {
+    public void submit(StateBatch batch) {
+        files.file().submit(batch);
+    }
+
+    @Override
+    public void install(SnapshotMeta snapshot) {
         SqliteSnapshots.Generation next = snapshots.takeVerified(snapshot);
         begin(next.file());
         files.state().adopt(next.state());
@@ -55,7 +60,6 @@ public final class SnapshotInstaller implements Function<SnapshotMeta, SqliteSta
         // Close the old file last: a reader that finds it closed must find the new state.
         snapshots.deleteReplaced(old);
         log.info("snapshot installed: state replaced at entry {}, {} bytes", snapshot.index(), snapshot.sizeBytes());
-        return next.file();
     }
 
     public void stop() {

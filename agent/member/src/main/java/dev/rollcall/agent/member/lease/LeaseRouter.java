@@ -1,6 +1,7 @@
 package dev.rollcall.agent.member.lease;
 
 import dev.rollcall.agent.member.api.LeaseClock;
+import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.agent.member.consensus.CompletionBatch;
 import dev.rollcall.agent.member.consensus.LinearizableReads;
 import dev.rollcall.agent.member.consensus.PeriodicRequests;
@@ -14,10 +15,8 @@ import dev.rollcall.agent.peer.message.LeaseRenewalResult;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.EtcdError;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -25,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -43,10 +43,11 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
     private static final long BATCH_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private record PendingRequest(
-            Request request, long deadlineNanos, @Nullable Context loop, Promise<Long> promise) {}
+            Request request, long deadlineNanos, @Nullable Executor loop, Promise<Long> promise) {}
 
     private record Batch(List<PendingRequest> requests, long sentAtNanos) {}
 
+    private final MemberRuntime runtime;
     private final long requestTimeoutMs;
     private final RaftPort raft;
     private final PeerCalls peers;
@@ -62,12 +63,20 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
     private volatile boolean stopped;
 
     public LeaseRouter(
-            long requestTimeoutMs, RaftPort raft, PeerCalls peers, LinearizableReads reads, LeaderLeases leader) {
+            MemberRuntime runtime,
+            long requestTimeoutMs,
+            RaftPort raft,
+            PeerCalls peers,
+            LinearizableReads reads,
+            LeaderLeases leader) {
+        this.runtime = runtime;
         this.requestTimeoutMs = requestTimeoutMs;
         this.raft = raft;
         this.peers = peers;
         this.reads = reads;
         this.leader = leader;
+        // A leader may still respond to a batch of the process before this one.
+        this.lastBatch = runtime.random().nextLong();
     }
 
     /** Number of pending requests. */
@@ -98,8 +107,8 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
             pendingCount.decrementAndGet();
             return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(requestTimeoutMs);
-        PendingRequest pending = new PendingRequest(request, deadlineNanos, Vertx.currentContext(), Promise.promise());
+        long deadlineNanos = runtime.nanoTime() + TimeUnit.MILLISECONDS.toNanos(requestTimeoutMs);
+        PendingRequest pending = new PendingRequest(request, deadlineNanos, runtime.callerLoop(), Promise.promise());
         if (!(mayWait && periodic.hold(pending))) {
             queued.add(pending);
             raft.post(() -> {});
@@ -123,7 +132,7 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
     private void route(List<PendingRequest> requests) {
         SoftState now = raft.softState();
         long id = ++lastBatch;
-        Batch batch = new Batch(requests, System.nanoTime());
+        Batch batch = new Batch(requests, runtime.nanoTime());
         LeaseRenewalBatch message = new LeaseRenewalBatch(
                 id, requests.stream().map(PendingRequest::request).toList());
         if (now.role() == Role.LEADER) {
@@ -151,7 +160,7 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
     /** Confirms leadership with a new ReadIndex round, then processes the batch. */
     private void processAsLeader(long term, LeaseRenewalBatch batch, Consumer<LeaseRenewalResult> responder) {
         reads.confirm(
-                System.nanoTime() + BATCH_TIMEOUT_NANOS,
+                runtime.nanoTime() + BATCH_TIMEOUT_NANOS,
                 out -> leader.process(term, batch, responder),
                 () -> responder.accept(LeaseRenewalResult.notLeader(batch)));
     }

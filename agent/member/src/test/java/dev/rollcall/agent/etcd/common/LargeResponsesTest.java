@@ -12,6 +12,7 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.PartsReceiver;
 import dev.rollcall.agent.etcd.LimitsBuilder;
 import dev.rollcall.agent.etcd.MemberBackendFixture;
+import dev.rollcall.agent.member.api.VertxRuntime;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -41,7 +42,7 @@ class LargeResponsesTest {
     private final KvStore kv = local.member.parts().store().kv();
     private final Vertx vertx =
             local.onLoop(() -> Objects.requireNonNull(Vertx.currentContext()).owner());
-    private final ReadWorkers workers = new ReadWorkers(vertx, "test", 1, 10, HOUR_MS, 1 << 20);
+    private final ReadWorkers workers = new ReadWorkers(new VertxRuntime(vertx), "test", 1, 10, HOUR_MS, 1 << 20);
 
     @BeforeEach
     void fill() {
@@ -53,8 +54,18 @@ class LargeResponsesTest {
         local.close();
     }
 
+    @Test
+    void aFullStoreIsNoLargeResponse() {
+        LargeResponses responses = responses(HOUR_MS);
+
+        var unused = responses.errorOf(
+                EtcdMethod.PUT, new CallContext(false, null, 0, "client"), EtcdError.NO_SPACE.exception());
+
+        assertEquals(0, responses.refused());
+    }
+
     private LargeResponses responses(long stallMs) {
-        return new LargeResponses(vertx, workers, LIMITS, stallMs);
+        return new LargeResponses(new VertxRuntime(vertx), workers, LIMITS, stallMs);
     }
 
     /** Returns the error, or null. */

@@ -3,6 +3,7 @@ package dev.rollcall.agent.etcd.common;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.rollcall.agent.member.api.VertxRuntime;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;
@@ -42,7 +43,7 @@ class ReadWorkersTest {
 
     @Test
     void slowReadsDoNotBlockSharedWorkers() throws Exception {
-        ReadWorkers workers = new ReadWorkers(vertx, "reads", 2, 40, 60_000, 1_000);
+        ReadWorkers workers = new ReadWorkers(new VertxRuntime(vertx), "reads", 2, 40, 60_000, 1_000);
         List<Future<Integer>> reads = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
             reads.add(slowRead(workers, i));
@@ -58,6 +59,6 @@ class ReadWorkersTest {
 
     @Test
     void refusesReadThatWaitedTooLong() {
-        assertRefused(slowRead(new ReadWorkers(vertx, "reads", 1, 1, 0, 1_000), 1));
+        assertRefused(slowRead(new ReadWorkers(new VertxRuntime(vertx), "reads", 1, 1, 0, 1_000), 1));
     }
 }

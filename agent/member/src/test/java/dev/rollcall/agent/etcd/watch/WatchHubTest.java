@@ -14,6 +14,7 @@ import dev.rollcall.agent.etcd.MemberBackendFixture;
 import dev.rollcall.agent.etcd.TestSink;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
 import dev.rollcall.agent.etcd.common.ReadWorkers;
+import dev.rollcall.agent.member.api.TestRuntime;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.DeleteRangeRequest;
@@ -28,9 +29,7 @@ import dev.rollcall.storage.api.WatchResponse;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.StateLimits;
 import dev.rollcall.storage.member.MemberRole;
-import io.vertx.core.Context;
 import io.vertx.core.Vertx;
-import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -440,14 +439,9 @@ class WatchHubTest {
 
     @Test
     void queuesAtMostOneTaskOnEventLoop() {
-        Vertx vertx = Vertx.vertx();
         AtomicInteger tasks = new AtomicInteger();
-        Context counting = (Context) Proxy.newProxyInstance(
-                Context.class.getClassLoader(), new Class<?>[] {Context.class}, (proxy, method, arguments) -> {
-                    tasks.incrementAndGet();
-                    return null;
-                });
-        WatchHub hub = new WatchHub(counting, local.member.kv(), new ReadWorkers(vertx, "reads", 1, 1, 1_000, 1), 10);
+        ReadWorkers workers = new ReadWorkers(TestRuntime.REAL, "reads", 1, 1, 1_000, 1);
+        WatchHub hub = new WatchHub(TestRuntime.REAL, task -> tasks.incrementAndGet(), local.member.kv(), workers, 10);
         hub.wake();
         assertEquals(0, tasks.get(), "no watchers");
         hub.activate();
@@ -455,6 +449,5 @@ class WatchHubTest {
             hub.wake();
         }
         assertEquals(1, tasks.get());
-        assertFalse(vertx.close().failed());
     }
 }

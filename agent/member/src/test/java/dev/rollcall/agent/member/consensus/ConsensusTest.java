@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.member.api.NoMemberEvents;
+import dev.rollcall.agent.member.api.TestRuntime;
 import dev.rollcall.agent.member.metrics.MemberEvents;
 import dev.rollcall.raft.core.Message;
 import java.util.concurrent.BlockingQueue;
@@ -18,11 +19,11 @@ class ConsensusTest {
     @Test
     void dropsMessagesBeyondLimit() {
         Consensus consensus = new Consensus(
+                TestRuntime.REAL,
                 (where, cause) -> {
                     throw new AssertionError(where, cause);
                 },
-                NO_EVENTS,
-                (task, delayMs) -> {});
+                NO_EVENTS);
         Message message = new Message.HeartbeatResponse(2, 1, 3, 0);
         for (int i = 0; i < Consensus.MAX_INBOX; i++) {
             assertTrue(consensus.receive(message));
@@ -38,7 +39,9 @@ class ConsensusTest {
     void handlesDurableEntriesOnRaftThread() throws InterruptedException {
         BlockingQueue<String> failedOn = new LinkedBlockingQueue<>();
         Consensus consensus = new Consensus(
-                (where, cause) -> failedOn.add(Thread.currentThread().getName()), NO_EVENTS, (task, delayMs) -> {});
+                TestRuntime.REAL,
+                (where, cause) -> failedOn.add(Thread.currentThread().getName()),
+                NO_EVENTS);
         consensus.start();
         consensus.persisted(1);
         consensus.committed(0, 1);

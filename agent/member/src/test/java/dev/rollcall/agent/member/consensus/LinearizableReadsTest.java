@@ -4,19 +4,22 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.member.api.TestRuntime;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** Rounds shared by waiting reads, and the limit of pending reads. */
 class LinearizableReadsTest {
     private final ScriptedRaft raft = new ScriptedRaft();
     private final CompletionBatch responses = new CompletionBatch();
-    private final LinearizableReads reads =
-            new LinearizableReads(7_000, raft, (index, actions) -> actions.forEach(action -> action.accept(responses)));
+    private final LinearizableReads reads = new LinearizableReads(
+            TestRuntime.REAL, 7_000, raft, (index, actions) -> actions.forEach(action -> action.accept(responses)));
 
     private void confirm(long round) {
         reads.ready(round, 9);
@@ -65,6 +68,25 @@ class LinearizableReadsTest {
         assertEquals(EtcdError.TIMEOUT.text(), failure(shortTimeout).text());
         assertFalse(longTimeout.isComplete());
         assertEquals(1, reads.pending());
+    }
+
+    @Test
+    void aConfirmedReadTimesOutAndCountsUntilItsEntryIsApplied() {
+        List<Consumer<CompletionBatch>> waiting = new ArrayList<>();
+        LinearizableReads behind =
+                new LinearizableReads(TestRuntime.REAL, 7_000, raft, (index, actions) -> waiting.addAll(actions));
+        Future<Void> read = behind.await(0);
+        behind.beforeFlush();
+        behind.ready(1, 9);
+
+        behind.onTimer(System.nanoTime() + TimeUnit.SECONDS.toNanos(8));
+        behind.beforeFlush();
+
+        assertTrue(read.failed());
+        assertEquals(EtcdError.TIMEOUT.text(), failure(read).text());
+        assertEquals(1, behind.pending());
+        waiting.forEach(action -> action.accept(responses));
+        assertEquals(0, behind.pending());
     }
 
     @Test

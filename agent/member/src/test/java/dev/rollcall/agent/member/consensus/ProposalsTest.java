@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.member.IdleMemberInfo;
+import dev.rollcall.agent.member.api.TestRuntime;
 import dev.rollcall.agent.peer.PeerCalls;
 import dev.rollcall.agent.peer.message.Forward;
 import dev.rollcall.agent.peer.message.ForwardRefusal;
@@ -91,7 +92,7 @@ class ProposalsTest {
 
     private final ResponseMemory responseMemory = new ResponseMemory(1_000, 1_500);
     private final Proposals proposals =
-            new Proposals(SELF, 7_000, MAX_BYTES, raft, calls, new TestInfo(), responseMemory);
+            new Proposals(TestRuntime.REAL, SELF, 7_000, MAX_BYTES, raft, calls, new TestInfo(), responseMemory);
 
     private Future<CommandResult> propose() {
         return proposals.propose(CommandKind.PUT, new byte[] {1}, 0);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.member.api.TestRuntime;
 import dev.rollcall.registry.fixture.Await;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,8 +76,8 @@ class SerialExecutorTest {
 
     private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
     private final Counter counter = new Counter();
-    private final SerialExecutor executor =
-            new SerialExecutor("executor", TICK_NANOS, counter, (where, cause) -> failures.add(cause));
+    private final SerialExecutor executor = new SerialExecutor(
+            TestRuntime.REAL, "executor", TICK_NANOS, counter, (where, cause) -> failures.add(cause));
 
     @AfterEach
     void stop() {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.member.api.TestRuntime;
 import dev.rollcall.agent.member.consensus.LinearizableReads;
 import dev.rollcall.agent.member.consensus.ScriptedRaft;
 import dev.rollcall.agent.peer.message.LeaseRenewalBatch;
@@ -24,10 +25,11 @@ class LeaseRouterTest {
     private final ScriptedRaft raft = new ScriptedRaft();
     private final List<LeaseRenewalBatch> sent = new ArrayList<>();
     private final LeaseRouter router = new LeaseRouter(
+            TestRuntime.REAL,
             7_000,
             raft,
             (to, type, payload) -> sent.add(LeaseRenewalBatch.decode(Buffer.buffer(payload))),
-            new LinearizableReads(7_000, raft, (index, actions) -> {}),
+            new LinearizableReads(TestRuntime.REAL, 7_000, raft, (index, actions) -> {}),
             new LeaderLeases(new Lessor(new LeaseTable()), (body, term) -> {}));
 
     private void respond(LeaseRenewalBatch batch, boolean led) {
@@ -74,6 +76,20 @@ class LeaseRouterTest {
         router.beforeFlush();
         assertTrue(renewed.succeeded());
         assertEquals(0, router.pending());
+    }
+
+    @Test
+    void ignoresTheResultForAnEarlierProcess() {
+        LeaseRouterTest earlier = new LeaseRouterTest();
+        var unused = earlier.router.renew(4);
+        earlier.router.beforeFlush();
+        Future<Long> renewed = router.renew(5);
+        router.beforeFlush();
+
+        respond(earlier.sent.get(0), true);
+        router.beforeFlush();
+
+        assertFalse(renewed.isComplete());
     }
 
     @Test
