@@ -119,6 +119,12 @@
         <groupId>dev.rollcall</groupId>
         <artifactId>rollcall-storage</artifactId>
         <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-storage</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>

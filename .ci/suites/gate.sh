@@ -33,6 +33,7 @@ step lint .ci/lint &
 step simulators unit_tests simulators -pl raft,registry -am &
 step readme .ci/tutorial-check --readme
 step demo demo
+step members unit_tests members -pl agent/member -am
 wait_for_steps
 step promises process_tests promises "-Dtest.ci=${CI:-false}"
 step safety process_tests safety "-Dtest.ci=${CI:-false}"

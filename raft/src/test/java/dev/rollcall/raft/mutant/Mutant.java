@@ -11,7 +11,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
@@ -65,7 +67,7 @@ public record Mutant(String name, String what, int seeds, List<Patch> patches) {
     public void compileInto(Path directory) throws IOException, Patch.DoesNotApply {
         List<Path> sources = new ArrayList<>();
         for (Patch patch : patches) {
-            Path original = module().resolveSibling(patch.path());
+            Path original = checkout().resolve(patch.path());
             if (!Files.exists(original)) {
                 throw new Patch.DoesNotApply(patch.path() + " does not exist");
             }
@@ -105,8 +107,45 @@ public record Mutant(String name, String what, int seeds, List<Patch> patches) {
                 loader.loadClass(seedRun.getName()).getDeclaredConstructor().newInstance();
     }
 
+    /** Returns the first seed with which a simulator detects this mutant, and prints the violation. */
+    public long firstDetection(Path directory, Class<? extends LongConsumer> seedRun) throws Exception {
+        compileInto(directory);
+        LongConsumer simulator = simulator(directory, seedRun);
+        Thread thread = Thread.currentThread();
+        ClassLoader original = thread.getContextClassLoader();
+        // Vert.x and SLF4J find their providers through this loader.
+        thread.setContextClassLoader(simulator.getClass().getClassLoader());
+        try {
+            return LongStream.rangeClosed(1, seeds)
+                    .filter(seed -> fails(simulator, seed))
+                    .findFirst()
+                    .orElseThrow(() -> new AssertionError("not detected: " + what));
+        } finally {
+            thread.setContextClassLoader(original);
+        }
+    }
+
+    private boolean fails(LongConsumer simulator, long seed) {
+        try {
+            simulator.accept(seed);
+            return false;
+        } catch (AssertionError violation) {
+            System.out.println(name + ", seed " + seed + ": "
+                    + String.valueOf(violation.getMessage()).lines().findFirst().orElse(""));
+            return true;
+        }
+    }
+
     private static String classPath() {
         return System.getProperty("java.class.path");
+    }
+
+    private static Path checkout() {
+        Path directory = module();
+        while (!Files.isDirectory(directory.resolve(".ci"))) {
+            directory = Objects.requireNonNull(directory.getParent(), "not in a checkout");
+        }
+        return directory;
     }
 
     /** Directory of the module under test. */

@@ -6,7 +6,7 @@ import java.util.PriorityQueue;
  * Event queue with simulated time in microseconds. Events due at the same time run in the order in which they were
  * added.
  */
-final class Timeline {
+public final class Timeline {
     private record Event(long at, long order, Runnable action) implements Comparable<Event> {
         @Override
         public int compareTo(Event other) {
@@ -19,16 +19,16 @@ final class Timeline {
     private long now;
     private long order;
 
-    long now() {
+    public long now() {
         return now;
     }
 
-    void after(long micros, Runnable action) {
+    public void after(long micros, Runnable action) {
         events.add(new Event(now + Math.max(0, micros), order++, action));
     }
 
     /** Runs all events due until this time, and advances the time to it. */
-    void runUntil(long micros) {
+    public void runUntil(long micros) {
         for (Event next = events.peek(); next != null && next.at <= micros; next = events.peek()) {
             events.remove();
             now = next.at;

@@ -7,8 +7,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.function.LongConsumer;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
@@ -36,31 +34,9 @@ class DiscoveryMutantsTest {
     @ParameterizedTest
     @MethodSource("mutants")
     void isDetected(Mutant mutant, @TempDir Path directory) throws Exception {
-        mutant.compileInto(directory);
-        LongConsumer simulator = Mutant.simulator(directory, SeedRun.class);
-        long seed = LongStream.rangeClosed(1, mutant.seeds())
-                .filter(candidate -> fails(simulator, candidate))
-                .findFirst()
-                .orElseThrow(() -> new AssertionError("not detected: " + mutant.what()));
+        long seed = mutant.firstDetection(directory, SeedRun.class);
         if (CHECKED_SEEDS.add(seed)) {
             assertDoesNotThrow(() -> SeedRun.run(seed), "the unmodified code must pass the same seed");
-        }
-    }
-
-    private static boolean fails(LongConsumer simulator, long seed) {
-        Thread thread = Thread.currentThread();
-        ClassLoader original = thread.getContextClassLoader();
-        // Vert.x and SLF4J find their providers through this loader.
-        thread.setContextClassLoader(simulator.getClass().getClassLoader());
-        try {
-            simulator.accept(seed);
-            return false;
-        } catch (AssertionError violation) {
-            System.out.println("seed " + seed + ": "
-                    + String.valueOf(violation.getMessage()).lines().findFirst().orElse(""));
-            return true;
-        } finally {
-            thread.setContextClassLoader(original);
         }
     }
 }

@@ -51,6 +51,21 @@ public final class MemoryStateFile implements ValueLoader {
         meta = batch.meta();
     }
 
+    public MemoryStateFile copy() {
+        MemoryStateFile copy = new MemoryStateFile();
+        copy.rows.putAll(rows);
+        copy.leases.putAll(leases);
+        copy.alarms.putAll(alarms);
+        copy.members.putAll(members);
+        copy.auth.putAll(auth);
+        copy.meta = meta;
+        return copy;
+    }
+
+    public StateMeta meta() {
+        return meta;
+    }
+
     /** Ids of all rows. */
     public List<Long> rowIds() {
         return List.copyOf(rows.keySet());

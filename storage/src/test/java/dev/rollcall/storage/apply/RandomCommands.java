@@ -15,17 +15,17 @@ import dev.rollcall.storage.api.TxnRequest;
 import java.util.random.RandomGenerator;
 
 /** Creates random commands over few keys and leases, so that they interact. */
-final class RandomCommands {
+public final class RandomCommands {
     static final int LEASES = 5;
     private static final int KEYS = 12;
 
     private final RandomGenerator random;
 
-    RandomCommands(RandomGenerator random) {
+    public RandomCommands(RandomGenerator random) {
         this.random = random;
     }
 
-    PutRequest put() {
+    public PutRequest put() {
         boolean ignoreValue = oneIn(10);
         boolean ignoreLease = oneIn(10);
         return PutRequest.newBuilder()
@@ -38,7 +38,7 @@ final class RandomCommands {
                 .build();
     }
 
-    DeleteRangeRequest delete() {
+    public DeleteRangeRequest delete() {
         return DeleteRangeRequest.newBuilder()
                 .setKey(bytes(key()))
                 .setRangeEnd(bytes(end()))
@@ -46,7 +46,7 @@ final class RandomCommands {
                 .build();
     }
 
-    RangeRequest range() {
+    public RangeRequest range() {
         return RangeRequest.newBuilder()
                 .setKey(bytes(key()))
                 .setRangeEnd(bytes(end()))
@@ -60,7 +60,7 @@ final class RandomCommands {
     }
 
     /** The transaction may be invalid; the caller must check it. */
-    TxnRequest txn(long newest, int depth) {
+    public TxnRequest txn(long newest, int depth) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (int i = random.nextInt(3); i > 0; i--) {
             txn.addCompare(compare(newest));
@@ -104,11 +104,11 @@ final class RandomCommands {
         return compare.build();
     }
 
-    long lease() {
+    public long lease() {
         return 1L + random.nextInt(LEASES);
     }
 
-    boolean oneIn(int n) {
+    public boolean oneIn(int n) {
         return random.nextInt(n) == 0;
     }
 

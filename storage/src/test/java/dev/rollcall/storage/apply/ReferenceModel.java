@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * A simple reference implementation of the store: a full copy of all keys for every revision, with ASCII keys and
  * without files or limits. A command runs on a copy, and returns null without any effect if a part of it fails.
  */
-final class ReferenceModel {
+public final class ReferenceModel {
     /** Keys with their current state. */
     private static final class Snapshot extends TreeMap<String, KeyValue> {
         private static final long serialVersionUID = 1;
@@ -45,18 +45,18 @@ final class ReferenceModel {
     /** Events of each revision in order. */
     private final List<List<String>> events = new ArrayList<>(List.of(List.of()));
 
-    final TreeMap<Long, Long> leaseGrants = new TreeMap<>();
-    long compacted;
+    public final TreeMap<Long, Long> leaseGrants = new TreeMap<>();
+    public long compacted;
 
     private Snapshot current = new Snapshot();
     private List<String> changes = new ArrayList<>();
 
-    long revision() {
+    public long revision() {
         return history.size();
     }
 
     /** Events of a revision: {@code +key} or {@code -key}. */
-    List<String> events(long revision) {
+    public List<String> events(long revision) {
         return events.get((int) revision - 1);
     }
 
@@ -71,23 +71,20 @@ final class ReferenceModel {
         return keys;
     }
 
-    @Nullable
-    PutResponse put(PutRequest request) {
+    public @Nullable PutResponse put(PutRequest request) {
         return attempt(() -> putOp(request));
     }
 
-    @Nullable
-    DeleteRangeResponse delete(DeleteRangeRequest request) {
+    public @Nullable DeleteRangeResponse delete(DeleteRangeRequest request) {
         return attempt(() -> deleteOp(request));
     }
 
-    @Nullable
-    TxnResponse txn(TxnRequest request) {
+    public @Nullable TxnResponse txn(TxnRequest request) {
         Snapshot before = newest();
         return attempt(() -> txnOp(request, before).clearHeader().build());
     }
 
-    boolean revoke(long lease) {
+    public boolean revoke(long lease) {
         if (leaseGrants.remove(lease) == null) {
             return false;
         }
@@ -100,8 +97,18 @@ final class ReferenceModel {
     }
 
     /** The response at an existing revision, 0 for the newest. */
-    RangeResponse range(RangeRequest request, long revision) {
+    public RangeResponse range(RangeRequest request, long revision) {
         return rangeOf(request, revision == 0 ? newest() : history.get((int) revision - 1));
+    }
+
+    /** A key at an existing revision; null if it did not exist. */
+    public @Nullable KeyValue get(String key, long revision) {
+        return history.get((int) revision - 1).get(key);
+    }
+
+    /** Whether all conditions of a transaction hold at an existing revision. */
+    public boolean succeeds(TxnRequest request, long revision) {
+        return request.getCompareList().stream().allMatch(compare -> holds(compare, history.get((int) revision - 1)));
     }
 
     private Snapshot newest() {

@@ -1,0 +1,104 @@
+package dev.rollcall.agent.sim;
+
+import static dev.rollcall.agent.etcd.MemberBackendFixture.parse;
+import static dev.rollcall.agent.sim.Simulation.SECOND;
+
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.storage.api.WatchCancelRequest;
+import dev.rollcall.storage.api.WatchProgressRequest;
+import dev.rollcall.storage.api.WatchRequest;
+import dev.rollcall.storage.api.WatchResponse;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Has a few watches on one stream. It asks for their progress, stops reading, and resumes them at other members. */
+final class WatchClient {
+    private static final int WATCHES = 2;
+
+    private final Simulation world;
+    private final String name;
+    private final NavigableMap<Long, CheckedWatch> watches = new TreeMap<>();
+    private final Set<Long> created = new HashSet<>();
+    private ClientStream stream;
+    private long lastId;
+
+    WatchClient(Simulation world, String name) {
+        this.world = world;
+        this.name = name;
+        this.stream = new ClientStream(world, EtcdMethod.WATCH, this::received);
+    }
+
+    void next() {
+        if (!world.hasClients()) {
+            return;
+        }
+        watches.values().removeIf(CheckedWatch::isCompacted);
+        // After the faults it leaves its watches alone, so that one that is stuck is noticed.
+        if (!stream.isOpen() || (world.hasFaults() && world.oneIn(40))) {
+            reconnect();
+        } else if (watches.size() < WATCHES) {
+            CheckedWatch watch = new CheckedWatch(world, ++lastId);
+            watches.put(lastId, watch);
+            stream.request(watch.resume());
+        } else if (world.hasFaults()) {
+            disturb();
+        }
+        world.timeline.after(world.random.nextInt(100_000), this::next);
+    }
+
+    private void disturb() {
+        if (world.oneIn(15)) {
+            stream.stopReading(world.random.nextLong(SECOND));
+        } else if (world.oneIn(10)) {
+            stream.request(WatchRequest.newBuilder()
+                    .setCancelRequest(WatchCancelRequest.newBuilder()
+                            .setWatchId(watches.pollFirstEntry().getKey())));
+        } else if (world.oneIn(2)) {
+            askForProgress();
+        }
+    }
+
+    private void askForProgress() {
+        stream.request(WatchRequest.newBuilder().setProgressRequest(WatchProgressRequest.getDefaultInstance()));
+    }
+
+    private void reconnect() {
+        stream.close();
+        world.journal.countIf(!created.isEmpty(), Seen.WATCHES_RESUMED);
+        created.clear();
+        stream = new ClientStream(world, EtcdMethod.WATCH, this::received);
+        watches.values().forEach(watch -> stream.request(watch.resume()));
+    }
+
+    private void received(byte[] message) {
+        WatchResponse response = parse(message, WatchResponse.getDefaultInstance());
+        SimHost from = stream.member.host;
+        world.journal.minor(name, Arrays.hashCode(message), () -> "gets from " + from + " " + Journal.text(response));
+        if (response.getCreated()) {
+            created.add(response.getWatchId());
+        }
+        watches.forEach((id, watch) -> {
+            if (id == response.getWatchId()) {
+                watch.received(response);
+            } else if (response.getWatchId() == -1 && created.contains(id)) {
+                watch.progressed(response.getHeader().getRevision());
+            }
+        });
+        if (world.oneIn(100)) {
+            stream.stopReading(world.random.nextInt(20_000));
+        } else if (world.oneIn(4)) {
+            world.timeline.after(0, this::askForProgress);
+        }
+    }
+
+    /** Call it when the store has been idle for a while. */
+    void checkAndClose() {
+        if (stream.isOpen()) {
+            watches.values().forEach(CheckedWatch::checkComplete);
+        }
+        stream.close();
+    }
+}

@@ -1,0 +1,5 @@
+/** Runs whole members, their clients and faults on one thread, from a seed. See {@code docs/simulation.md}. */
+@NullMarked
+package dev.rollcall.agent.sim;
+
+import org.jspecify.annotations.NullMarked;
