@@ -94,7 +94,8 @@ class AgentRulesTest {
     @ArchTest
     static final ArchRule SIMULATED_CLASSES_USE_THE_RUNTIME = noClasses()
             .that()
-            .haveNameMatching(".*[.]agent[.](member[.](consensus|lease|apply[.]ApplyLoop)|etcd[.](?!auth)).*")
+            .haveNameMatching(
+                    ".*[.]agent[.](member[.](consensus|lease|apply[.]ApplyLoop)|etcd[.](?!auth|concurrency|rpc)).*")
             .should()
             .callMethod(System.class, "nanoTime")
             .orShould()

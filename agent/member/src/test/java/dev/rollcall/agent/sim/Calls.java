@@ -73,7 +73,7 @@ final class Calls {
         }
     }
 
-    /** Appends the number of its call to each write, so that equal requests can be told apart in the log. */
+    /** Appends the number of its call to each write, so that equal requests can be distinguished in the log. */
     Proposer marking(Proposer member) {
         return (kind, body, principal, timeoutMs) -> {
             Call call = entering.element();

@@ -59,7 +59,8 @@ class MemberSimulatorTest {
         }
         long first = new SplittableRandom(Long.getLong("test.seed", 1)).nextLong() >>> 16;
         long endNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(Long.getLong("sim.minutes", 0));
-        for (long seed = first; runs < Integer.getInteger("sim.runs", 4) || System.nanoTime() - endNanos < 0; seed++) {
+        while (runs < Integer.getInteger("sim.runs", 4) || System.nanoTime() - endNanos < 0) {
+            long seed = first + runs;
             long hash = run(seed).hash();
             if (seed % 50 == 0) {
                 assertEquals(hash, new Simulation(seed).run().hash(), "two runs of seed " + seed + " differ");
