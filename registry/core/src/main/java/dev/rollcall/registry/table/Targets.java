@@ -87,7 +87,7 @@ public final class Targets {
     }
 
     private static boolean hasSubset(Target target, ServiceView whole) {
-        return target.tags().isEmpty() && target.port().isEmpty()
+        return (target.tags().isEmpty() && target.port().isEmpty())
                 ? whole.exists()
                 : whole.routed(target.tags()).instances().stream().anyMatch(target::maySelect);
     }
