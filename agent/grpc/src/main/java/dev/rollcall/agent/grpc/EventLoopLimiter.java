@@ -113,7 +113,7 @@ final class EventLoopLimiter {
             long before = bytes;
             resetCalls.accept(() -> {
                 if (bytes > before / 2) {
-                    close(); // the client does not read from its socket
+                    close(); // the client does not read
                 } else {
                     closing = false;
                 }

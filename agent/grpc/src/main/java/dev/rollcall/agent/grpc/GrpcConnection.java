@@ -111,6 +111,7 @@ final class GrpcConnection extends Http2ConnectionHandler {
         this.context = parts.turns().context();
         this.limiter = parts.limiter();
         this.account = parts.timeouts().account();
+        account.whenStalled(this::endStalledCalls);
         decoder.frameListener(new CallFrames(this, parts));
         connection().addListener(new Streams());
         // The buffer of an incomplete frame otherwise grows by 16 reads, up to 1 MiB, before its read bytes are
@@ -473,13 +474,21 @@ final class GrpcConnection extends Http2ConnectionHandler {
     }
 
     void markShared() {
-        if (!shared) {
-            shared = true;
-            account.whenStalled(done -> runOnContext(() -> {
-                calls().forEach(ServerCall::resetIfHoldingMemory);
-                done.run();
-            }));
-        }
+        shared = true;
+    }
+
+    /**
+     * Frees memory without closing the connection, which would leave the outcome of its accepted writes unknown. Unread responses
+     * stay, unless they are those of a proxy's clients.
+     */
+    private void endStalledCalls(Runnable done) {
+        runOnContext(() -> {
+            calls().forEach(ServerCall::refuseIfIncomplete);
+            if (shared) {
+                calls().forEach(ServerCall::resetIfUnread);
+            }
+            done.run();
+        });
     }
 
     /** Refuses the large requests of this connection that wait for memory. */

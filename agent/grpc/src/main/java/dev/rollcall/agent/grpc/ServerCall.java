@@ -99,10 +99,16 @@ public final class ServerCall {
     }
 
     /** Resets the stream for lack of memory. Its unsent responses are dropped. */
-    void resetIfHoldingMemory() {
-        if (heldResponseBytes > 0 || heldRequestBytes > 0) {
+    void resetIfUnread() {
+        if (heldResponseBytes > 0) {
             connection.limiter().countRefusal();
             connection.reset(stream, Http2Error.CANCEL);
+        }
+    }
+
+    void refuseIfIncomplete() {
+        if (heldRequestBytes > 0) {
+            refuse();
         }
     }
 

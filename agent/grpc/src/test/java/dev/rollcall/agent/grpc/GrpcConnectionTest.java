@@ -17,6 +17,7 @@ import static io.netty.handler.codec.http2.Http2FrameTypes.WINDOW_UPDATE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.grpc.RawConnection.Frame;
@@ -246,6 +247,29 @@ class GrpcConnectionTest {
             assertOk(client, 3);
             assertEquals(1, service.cancelledStreams.get());
             assertEquals(0, service.openStreams.get());
+        }
+    }
+
+    /** A busy client has many requests half sent, and a pause of either side looks like a stall. */
+    @Test
+    void stalledRequestsAreRefusedAndKeepTheirConnection() throws Exception {
+        server.limit(10, new ClientMemoryLimiter.Limits(1_000, 100_000), 1);
+        port = server.listen(server.ready(), ConnectionLimits.DEFAULT);
+        Promise<Void> hold = service.holdPuts();
+        try (RawConnection client = connect()) {
+            put(client, 1, "accepted", 1);
+            byte[] call = client.call(PUT);
+            byte[] part = Arrays.copyOf(GrpcMessages.framed(TestService.put("stalled", 2_000)), 1_900);
+            client.sendRepeatedly(60, i -> RawConnection.frame(HEADERS, END_HEADERS, 2 * i + 3, call));
+            client.sendRepeatedly(60, i -> RawConnection.frame(DATA, 0, 2 * i + 3, part));
+            for (int i = 0; i < 60; i++) {
+                assertNotEquals(1, client.next(HEADERS).stream());
+            }
+            assertEquals(60, server.memory().refusedCalls());
+
+            hold.complete();
+            assertOk(client, 1);
+            assertEquals(0, server.memory().closedConnections());
         }
     }
 

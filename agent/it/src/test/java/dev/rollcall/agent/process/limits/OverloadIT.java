@@ -237,6 +237,8 @@ class OverloadIT {
             reading.join();
             System.out.println(written);
             assertEquals(Set.of(), written.unexpected(), written::toString);
+            assertTrue(
+                    written.errors().stream().noneMatch(text -> text.endsWith("connection lost")), written::toString);
             wellBehaved.awaitRounds(50);
             assertHealthy();
             wellBehaved.assertNoErrors();
