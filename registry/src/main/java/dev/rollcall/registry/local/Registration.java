@@ -55,6 +55,7 @@ final class Registration {
     private @Nullable String distinctId;
 
     private State state;
+    private boolean isSuccessor;
     /** Changes only from {@link Source#REQUEST} to {@link Source#CONFIGURATION}. */
     private Source source;
 
@@ -518,8 +519,13 @@ final class Registration {
             modes.takeOver(earlier);
         }
         checks.restore(earlier.details().checks());
-        checks.takeOverTags(tag -> CheckTags.continues(earlier, definition, tag));
+        checks.takeOverTags(tag -> !isSuccessor && CheckTags.continues(earlier, definition, tag));
         statusChanged();
+    }
+
+    /** The instance replaces one of this run, so that a record in the store may have a tag that its check has since removed. */
+    void markAsSuccessor() {
+        isSuccessor = true;
     }
 
     /** An external service has no record, which happens when it dies while the store is full. */

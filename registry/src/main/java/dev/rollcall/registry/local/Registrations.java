@@ -392,6 +392,7 @@ final class Registrations {
     private void startAfterDeparture(Registration added, String key) {
         Future<Void> departure = leaving.get(key);
         if (departure != null) {
+            added.markAsSuccessor();
             departure.onComplete(ignored -> start(added));
         } else if (started) {
             start(added);

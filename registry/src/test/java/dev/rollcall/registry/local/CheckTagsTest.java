@@ -121,6 +121,20 @@ class CheckTagsTest {
     }
 
     @Test
+    void successorOfADeregisteredInstanceDoesNotTakeTheTagOfItsRecord() {
+        register(db("d2"));
+        cluster.store.down(true);
+        after(Outcome.FAIL);
+        cluster.tagOutcome = Outcome.INCONCLUSIVE;
+        owner.services.deregister("db", "d1");
+        register(db("d1").check(role()));
+        cluster.advance(ofSeconds(11));
+        cluster.store.down(false);
+        cluster.advance(ofSeconds(10));
+        assertEquals(List.of("pg"), cluster.stored("db", "d1").tags());
+    }
+
+    @Test
     void lostTagDoesNotWaitForOtherChecksAfterARestart() throws IOException {
         cluster.probeResult = new CheckResult(Outcome.INCONCLUSIVE, "slow");
         owner = cluster.restart(owner, "owner", ofSeconds(1));
