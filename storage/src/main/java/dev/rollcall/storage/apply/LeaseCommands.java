@@ -45,9 +45,10 @@ record LeaseCommands(LeaseTable table, Lessor lessor, KvWriter writer, PendingBa
             }
         }
         writer.finishRevision();
+        lessor.revoked(leaseId);
         table.remove(leaseId);
         pending.revoked(leaseId);
-        lessor.revoked(leaseId);
+
         table.counts().revoke();
     }
 

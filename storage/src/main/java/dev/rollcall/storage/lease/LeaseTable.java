@@ -6,10 +6,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -20,50 +20,31 @@ import org.jspecify.annotations.Nullable;
 public final class LeaseTable {
     private static final byte[] INSTANCES = "rollcall/instances/".getBytes(StandardCharsets.US_ASCII);
 
-    /** Measured heap use of a lease, here and in the leader's {@link Lessor}. */
+    /** Most heap use of a lease, here and in the leader's {@link Lessor}. */
     public static final int LEASE_BYTES = 340;
 
-    /** Heap use of an attached key, from the object layout. */
+    /** Most heap use of an attached key. The estimate of the index covers the copy of its bytes. */
     public static final int KEY_BYTES = 60;
-
-    /** A lease, its keys and its deadline. */
-    static final class Lease {
-        final LeaseRow row;
-        private final ConcurrentSkipListSet<byte[]> keys = new ConcurrentSkipListSet<>(Arrays::compareUnsigned);
-        /** Tick of the {@link Lessor}, which alone writes it. Meaningless unless this member is the leader. */
-        volatile long deadline;
-
-        private @Nullable String owner;
-
-        private Lease(LeaseRow row) {
-            this.row = row;
-        }
-
-        boolean hasInstances() {
-            byte[] key = keys.ceiling(INSTANCES);
-            return key != null
-                    && Arrays.equals(key, 0, Math.min(key.length, INSTANCES.length), INSTANCES, 0, INSTANCES.length);
-        }
-    }
 
     private record Expiry(long id, long deadline) {}
 
     private volatile ConcurrentSkipListMap<Long, Lease> leases = new ConcurrentSkipListMap<>();
     private final LeaseCounts counts = new LeaseCounts();
     private final AtomicLong bytes = new AtomicLong();
+    private final AtomicLong withInstances = new AtomicLong();
     /** Number of leases by user. Owners are not stored, so leases from a state file have none. */
     private final ConcurrentSkipListMap<String, Integer> owned = new ConcurrentSkipListMap<>();
 
     /** The lease and its current keys, or null. */
     public @Nullable LeaseView view(long id) {
         Lease lease = leases.get(id);
-        return lease == null ? null : new LeaseView(lease.row, new ArrayList<>(lease.keys));
+        return lease == null ? null : new LeaseView(lease.row(), new ArrayList<>(lease.keys.asSet()));
     }
 
     /** The lease, or null. */
     public @Nullable LeaseRow get(long id) {
         Lease lease = leases.get(id);
-        return lease == null ? null : lease.row;
+        return lease == null ? null : lease.row();
     }
 
     public LeaseCounts counts() {
@@ -83,13 +64,13 @@ public final class LeaseTable {
     public List<Long> idsByExpiry() {
         // Deadlines are copied first because renewals change them during the sort.
         return leases.values().stream()
-                .map(lease -> new Expiry(lease.row.id(), lease.deadline))
+                .map(lease -> new Expiry(lease.id, lease.deadline))
                 .sorted(Comparator.comparingLong(Expiry::deadline))
                 .map(Expiry::id)
                 .toList();
     }
 
-    /** Number of leases. Takes linear time. */
+    /** Number of leases. */
     public int size() {
         return leases.size();
     }
@@ -101,24 +82,28 @@ public final class LeaseTable {
 
     /** All leases, ordered by id. */
     public List<LeaseRow> rows() {
-        return leases.values().stream().map(lease -> lease.row).toList();
+        return leases.values().stream().map(Lease::row).toList();
     }
 
-    /** The keys of a lease, which change with it; null if there is no such lease. */
+    /** The keys of a lease; null if there is no such lease. */
     public @Nullable NavigableSet<byte[]> keys(long id) {
         Lease lease = leases.get(id);
-        return lease == null ? null : Collections.unmodifiableNavigableSet(lease.keys);
+        return lease == null ? null : Collections.unmodifiableNavigableSet(lease.keys.asSet());
     }
 
-    /** Counts the leases that have an instance of a service. It visits all leases. */
+    /** Number of leases that have an instance of a service. */
     public long countWithInstances() {
-        return leases.values().stream().filter(Lease::hasInstances).count();
+        return withInstances.get();
     }
 
-    /** Number of keys attached to a lease, at most {@code limit}; 0 if there is no such lease. */
-    int countKeys(long id, int limit) {
-        Lease lease = leases.get(id);
-        return lease == null ? 0 : (int) lease.keys.stream().limit(limit).count();
+    @Nullable
+    Lease find(long id) {
+        return leases.get(id);
+    }
+
+    /** The leases from this id on, in the order of their ids. */
+    Iterator<Lease> from(long id) {
+        return leases.tailMap(id).values().iterator();
     }
 
     public void grant(LeaseRow row) {
@@ -142,7 +127,7 @@ public final class LeaseTable {
     /** Removes a lease. Its keys must have been deleted before. */
     public void remove(long id) {
         Lease removed = leases.remove(id);
-        if (removed == null || !removed.keys.isEmpty()) {
+        if (removed == null || removed.keyCount > 0) {
             throw new IllegalStateException("lease " + id + " is unknown, or still has keys");
         }
         bytes.addAndGet(-LEASE_BYTES);
@@ -156,17 +141,50 @@ public final class LeaseTable {
         leases = next.leases;
         owned.clear();
         bytes.set(next.bytes());
+        withInstances.set(next.countWithInstances());
     }
 
     public void attach(long id, byte[] key) {
-        if (existing(id).keys.add(key)) {
-            bytes.addAndGet(KEY_BYTES);
+        Lease lease = existing(id);
+        if (!lease.keys.contains(key)) {
+            lease.keys = lease.keys.with(key);
+            count(lease, key, 1);
         }
     }
 
     public void detach(long id, byte[] key) {
-        if (existing(id).keys.remove(key)) {
-            bytes.addAndGet(-KEY_BYTES);
+        Lease lease = existing(id);
+        if (lease.keys.contains(key)) {
+            lease.keys = lease.keys.without(key);
+            count(lease, key, -1);
+        }
+    }
+
+    /** Adds the mod revision of a key to the digest of its lease, or subtracts it. Does nothing for the lease 0. */
+    public void countRevision(long id, long modRevision, int sign) {
+        if (id != 0) {
+            Lease lease = existing(id);
+            long next = lease.digest + sign * modRevision * modRevision * modRevision;
+            lease.digest = next;
+        }
+    }
+
+    /**
+     * The sum of the cubes of the mod revisions of a lease's keys, with which its holder can verify all of them at once. In a plain
+     * sum, a put and a deletion could cancel out. It is 0 if there is no such lease.
+     */
+    public long digest(long id) {
+        Lease lease = leases.get(id);
+        return lease == null ? 0 : lease.digest;
+    }
+
+    private void count(Lease lease, byte[] key, int change) {
+        bytes.addAndGet((long) change * KEY_BYTES);
+        lease.keyCount += change;
+        if (Arrays.equals(key, 0, Math.min(key.length, INSTANCES.length), INSTANCES, 0, INSTANCES.length)) {
+            int before = Integer.signum(lease.instanceCount);
+            lease.instanceCount += change;
+            withInstances.addAndGet(Integer.signum(lease.instanceCount) - before);
         }
     }
 

@@ -3,9 +3,9 @@ package dev.rollcall.storage.lease;
 import dev.rollcall.storage.row.LeaseRow;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A renewal only moves the deadline. The timer is moved in the queue when its old position is due, so a renewal
  * costs one map lookup.
+ *
+ * <p>A new leader starts {@value #TIMERS_PER_TICK} timers in each tick, and that of a lease as soon as it is asked for. All count from
+ * the election. Nothing expires until all are started.
  */
 public final class Lessor {
     public static final int TICKS_PER_SECOND = 100;
@@ -44,28 +47,22 @@ public final class Lessor {
     /** Delay before an expiry that was not applied is retried. */
     static final int RETRY_TICKS = 50;
 
-    private static final class LeaseTimer {
-        final LeaseRow row;
-        /** Holds the deadline, which {@link LeaseTable} reads. */
-        final LeaseTable.Lease lease;
-        /** Tick by which the queue is ordered; never after the deadline. */
-        long queuedAt;
-
-        boolean expiring;
-
-        LeaseTimer(LeaseTable.Lease lease, long deadline) {
-            this.row = lease.row;
-            this.lease = lease;
-            this.queuedAt = deadline;
-            lease.deadline = deadline;
-        }
-    }
+    /** Timers of earlier leases that a new leader starts at a time, in a few milliseconds. */
+    static final int TIMERS_PER_TICK = 2_000;
 
     private final LeaseTable table;
-    private final TreeMap<Long, LeaseTimer> timers = new TreeMap<>();
-    private final TreeSet<LeaseTimer> queue =
-            new TreeSet<>(Comparator.<LeaseTimer>comparingLong(c -> c.queuedAt).thenComparingLong(c -> c.row.id()));
-    private List<LeaseTimer> inFlight = List.of();
+    private final TreeSet<Lease> queue = new TreeSet<>(
+            Comparator.<Lease>comparingLong(lease -> lease.queuedAt).thenComparingLong(lease -> lease.id));
+    private final ExpirySlots slots = new ExpirySlots(LEASES_PER_SECOND_AFTER_ELECTION);
+
+    /** The lowest id of a lease that may have no timer yet; null if all have one. */
+    private @Nullable Long firstUntimed;
+
+    /** Counts the calls of {@link #becomeLeader}. */
+    private int leadership;
+
+    private long electedAt;
+    private List<Lease> inFlight = List.of();
     private long now;
     private ReturningAgents agents = new ReturningAgents(0);
     private long term;
@@ -85,32 +82,42 @@ public final class Lessor {
         resign();
         allowance = EXPIRY_BURST_KEYS;
         term = leaderTerm;
-        List<LeaseRow> rows = new ArrayList<>(table.rows());
-        rows.sort(Comparator.comparingLong(LeaseRow::ttlSeconds).thenComparingLong(LeaseRow::id));
-        long windowStart = 0;
-        int inWindow = 0;
-        for (LeaseRow row : rows) {
-            long deadline = fullDeadline(row);
-            if (deadline >= windowStart + TICKS_PER_SECOND) {
-                windowStart = deadline;
-                inWindow = 0;
-            } else if (inWindow == LEASES_PER_SECOND_AFTER_ELECTION) {
-                windowStart += TICKS_PER_SECOND;
-                inWindow = 0;
-            }
-            inWindow++;
-            startTimer(row, Math.max(deadline, windowStart));
-            if (table.existing(row.id()).hasInstances()) {
-                agents.await(row.id());
-            }
+        leadership++;
+        electedAt = now;
+        firstUntimed = Long.MIN_VALUE;
+        startInheritedTimers();
+    }
+
+    private void startInheritedTimers() {
+        if (firstUntimed == null) {
+            return;
         }
+        Iterator<Lease> inherited = table.from(firstUntimed);
+        for (int i = 0; i < TIMERS_PER_TICK && inherited.hasNext(); i++) {
+            timed(inherited.next().id);
+        }
+        firstUntimed = inherited.hasNext() ? inherited.next().id : null;
+        if (firstUntimed == null) {
+            slots.clear();
+        }
+    }
+
+    /** The lease with a running timer; null if there is no such lease or this member is not the leader. */
+    private @Nullable Lease timed(long leaseId) {
+        Lease lease = leading() ? table.find(leaseId) : null;
+        if (lease != null && lease.leadership != leadership) {
+            startTimer(lease, deadline(electedAt, slots.take(lease.ttlSeconds)));
+            agents.add(lease);
+        }
+        return lease;
     }
 
     /** Stops all timers. Called when this member is no longer the leader. */
     public void resign() {
         term = 0;
         agents = new ReturningAgents(now);
-        timers.clear();
+        firstUntimed = null;
+        slots.clear();
         queue.clear();
         inFlight = List.of();
     }
@@ -133,17 +140,17 @@ public final class Lessor {
         if (!leading()) {
             return NOT_LEADING;
         }
-        LeaseTimer timer = timers.get(leaseId);
-        if (timer == null) {
+        Lease lease = timed(leaseId);
+        if (lease == null) {
             return UNKNOWN;
         }
-        if (timer.expiring) {
+        if (lease.expiring) {
             return EXPIRING;
         }
-        timer.lease.deadline = Math.max(timer.lease.deadline, fullDeadline(timer.row));
-        agents.renewed(leaseId, timer.row.ttlSeconds(), now);
+        lease.deadline = Math.max(lease.deadline, deadline(now, lease.ttlSeconds));
+        agents.renewed(lease, now);
         table.counts().renew();
-        return timer.row.ttlSeconds();
+        return lease.ttlSeconds;
     }
 
     /**
@@ -151,8 +158,8 @@ public final class Lessor {
      * the leader.
      */
     public OptionalLong remainingTicks(long leaseId) {
-        LeaseTimer timer = timers.get(leaseId);
-        return timer == null ? OptionalLong.empty() : OptionalLong.of(timer.lease.deadline - now);
+        Lease lease = timed(leaseId);
+        return lease == null ? OptionalLong.empty() : OptionalLong.of(lease.deadline - now);
     }
 
     /**
@@ -164,19 +171,19 @@ public final class Lessor {
      */
     public List<LeaseExpiry.Item> tick() {
         now++;
-        agents.tick(now);
+        startInheritedTimers();
         allowance = Math.min(EXPIRY_BURST_KEYS, allowance + EXPIRY_KEYS_PER_TICK);
-        if (!leading() || !inFlight.isEmpty()) {
+        if (!leading() || firstUntimed != null || !inFlight.isEmpty()) {
             return List.of();
         }
-        List<LeaseTimer> due = new ArrayList<>();
+        List<Lease> due = new ArrayList<>();
         int keys = 0;
         while (due.size() < LeaseExpiry.MAX_LEASES && allowance > 0) {
-            LeaseTimer first = nextDue();
+            Lease first = nextDue();
             if (first == null) {
                 break;
             }
-            int leaseKeys = Math.max(1, table.countKeys(first.row.id(), EXPIRY_BATCH_KEYS + 1));
+            int leaseKeys = Math.max(1, Math.min(first.keyCount, EXPIRY_BATCH_KEYS + 1));
             if (!due.isEmpty() && keys + leaseKeys > EXPIRY_BATCH_KEYS) {
                 break;
             }
@@ -188,21 +195,21 @@ public final class Lessor {
         }
         inFlight = due;
         return due.stream()
-                .map(timer -> new LeaseExpiry.Item(timer.row.id(), timer.row.grantIndex()))
+                .map(lease -> new LeaseExpiry.Item(lease.id, lease.grantIndex))
                 .toList();
     }
 
-    private @Nullable LeaseTimer nextDue() {
+    private @Nullable Lease nextDue() {
         while (!queue.isEmpty() && queue.first().queuedAt <= now) {
-            LeaseTimer first = queue.first();
-            if (first.lease.deadline <= now && agents.holds(first.row.id(), now)) {
-                first.lease.deadline = now + TICKS_PER_SECOND;
+            Lease first = queue.first();
+            if (first.deadline <= now && agents.holds(first, now)) {
+                first.deadline = now + TICKS_PER_SECOND;
             }
-            if (first.lease.deadline <= now) {
+            if (first.deadline <= now) {
                 return first;
             }
             queue.remove(first);
-            first.queuedAt = first.lease.deadline;
+            first.queuedAt = first.deadline;
             queue.add(first);
         }
         return null;
@@ -213,12 +220,9 @@ public final class Lessor {
      * again; otherwise they expire again after {@value #RETRY_TICKS} ticks.
      */
     public void expiryDone() {
-        for (LeaseTimer timer : inFlight) {
-            if (timers.get(timer.row.id()) == timer) {
-                timer.expiring = false;
-                timer.queuedAt = now + RETRY_TICKS;
-                timer.lease.deadline = timer.queuedAt;
-                queue.add(timer);
+        for (Lease lease : inFlight) {
+            if (table.find(lease.id) == lease) {
+                startTimer(lease, now + RETRY_TICKS);
             }
         }
         inFlight = List.of();
@@ -227,27 +231,29 @@ public final class Lessor {
     /** Starts the timer of a granted lease. */
     public void granted(LeaseRow row) {
         if (leading()) {
-            startTimer(row, fullDeadline(row));
+            startTimer(table.existing(row.id()), deadline(now, row.ttlSeconds()));
         }
     }
 
-    /** Removes the timer of a revoked lease. */
+    /** Removes the timer of a revoked lease, which must still be in the table. */
     public void revoked(long leaseId) {
-        LeaseTimer removed = timers.remove(leaseId);
+        Lease removed = timed(leaseId);
         if (removed != null) {
             queue.remove(removed);
-            agents.ended(leaseId);
+            agents.ended(removed);
         }
     }
 
-    private void startTimer(LeaseRow row, long deadline) {
-        LeaseTimer timer = new LeaseTimer(table.existing(row.id()), deadline);
-        timers.put(row.id(), timer);
-        queue.add(timer);
+    private void startTimer(Lease lease, long deadline) {
+        lease.leadership = leadership;
+        lease.expiring = false;
+        lease.deadline = deadline;
+        lease.queuedAt = deadline;
+        queue.add(lease);
     }
 
     /** One tick more than the TTL, because the current tick has already begun. */
-    private long fullDeadline(LeaseRow row) {
-        return now + row.ttlSeconds() * TICKS_PER_SECOND + 1;
+    private static long deadline(long from, long ttlSeconds) {
+        return from + ttlSeconds * TICKS_PER_SECOND + 1;
     }
 }

@@ -1,8 +1,5 @@
 package dev.rollcall.storage.lease;
 
-import java.util.Map;
-import java.util.TreeMap;
-
 /**
  * Delays the expiry of the leases of instances after an outage, because thousands of agents cannot all return within their TTL.
  * They are awaited while most are missing, and then while late ones keep arriving. After a usual election, most renew in time,
@@ -20,10 +17,8 @@ final class ReturningAgents {
     /** An agent that has missed its turn tries again within this time. */
     private static final int MAX_GAP_TICKS = 45 * Lessor.TICKS_PER_SECOND;
 
-    /** Whether each lease was renewed. */
-    private final Map<Long, Boolean> leases = new TreeMap<>();
-
     private final long electedAt;
+    private int awaited;
     private int missing;
     private long nextLateUntil;
 
@@ -31,38 +26,36 @@ final class ReturningAgents {
         this.electedAt = electedAt;
     }
 
-    /** Adds a lease of an earlier term that has instances. */
-    void await(long leaseId) {
-        leases.put(leaseId, false);
-        missing++;
+    /** Adds a lease of an earlier term, which is awaited if it has instances. */
+    void add(Lease lease) {
+        lease.awaited = lease.instanceCount > 0;
+        lease.missing = lease.awaited;
+        if (lease.awaited) {
+            awaited++;
+            missing++;
+        }
     }
 
     /** Holders renew after a third of the TTL, so that one after half of it is late. */
-    void renewed(long leaseId, long ttlSeconds, long now) {
-        if (missing > 0 && leases.replace(leaseId, false, true)) {
-            missing--;
-            if (now - electedAt > ttlSeconds * Lessor.TICKS_PER_SECOND / 2) {
+    void renewed(Lease lease, long now) {
+        if (lease.missing) {
+            ended(lease);
+            if (now - electedAt > lease.ttlSeconds * Lessor.TICKS_PER_SECOND / 2) {
                 nextLateUntil = Math.min(now + MAX_GAP_TICKS, Math.max(nextLateUntil, now) + TICKS_PER_LEASE);
             }
         }
     }
 
-    void ended(long leaseId) {
-        missing -= leases.replace(leaseId, false, true) ? 1 : 0;
-    }
-
-    /** Forgets the leases when the wait is over, because the term can outlast them. */
-    void tick(long now) {
-        if (missing == 0 || now - electedAt >= Math.min(MAX_TICKS, (long) leases.size() * TICKS_PER_LEASE)) {
-            leases.clear();
-            missing = 0;
-        }
+    void ended(Lease lease) {
+        missing -= lease.missing ? 1 : 0;
+        lease.missing = false;
     }
 
     /** Whether a lease must not expire yet. That includes renewed ones, because the members are still slow. */
-    boolean holds(long leaseId, long now) {
-        return leases.size() >= MIN_LEASES
-                && (missing > leases.size() / 2 || (missing > 0 && now < nextLateUntil))
-                && leases.containsKey(leaseId);
+    boolean holds(Lease lease, long now) {
+        return lease.awaited
+                && awaited >= MIN_LEASES
+                && now - electedAt < Math.min(MAX_TICKS, (long) awaited * TICKS_PER_LEASE)
+                && (missing > awaited / 2 || (missing > 0 && now < nextLateUntil));
     }
 }

@@ -52,8 +52,8 @@ public final class Compactor {
     }
 
     /**
-     * Deletes superseded revisions among the next {@code maxRows} rows, rounded up to chunks of
-     * {@value RevisionLog#CHUNK}.
+     * Deletes superseded revisions among the next {@code maxRows} rows, rounded up to pages of
+     * {@value RevisionPage#MAX_ROWS}.
      */
     public void step(int maxRows) {
         if (!pending()) {
@@ -65,7 +65,7 @@ public final class Compactor {
             nextRow = 0;
         }
         long end = RevisionLog.firstRow(target + 1);
-        for (int scanned = 0; scanned < maxRows && nextRow < end; scanned += RevisionLog.CHUNK) {
+        for (int scanned = 0; scanned < maxRows && nextRow < end; scanned += RevisionPage.MAX_ROWS) {
             nextRow = store.current().log.sweep(nextRow, end, this::keep);
         }
         if (nextRow >= end) {
@@ -81,14 +81,13 @@ public final class Compactor {
     }
 
     private boolean keep(Revision revision) {
-        KeyHistory history = revision.owner;
-        Revision next = history.after(revision);
-        if ((next == null || next.main() > target) && isRetained(revision, target)) {
+        boolean last = !revision.superseded() || RevisionLog.revisionOf(revision.successor()) > target;
+        if (last && isRetained(revision, target)) {
             return true;
         }
         store.current().drop(revision);
         store.operations().compacted();
-        changes.dropped(revision.rowId);
+        changes.dropped(revision.rowId());
         return false;
     }
 

@@ -16,9 +16,9 @@ final class GuardEvaluator {
     /** Whether the guard holds at this revision. A guard on a value may block on disk reads. */
     static boolean holds(KvContent store, Compare compare, long pinned) {
         boolean met = false;
-        for (KeyHistory history : store.index.in(KeyInterval.of(compare.getKey(), compare.getRangeEnd()))) {
-            Revision revision = history.at(pinned);
-            if (revision != null && !revision.tombstone()) {
+        for (IndexedKey key : store.index.in(KeyInterval.of(compare.getKey(), compare.getRangeEnd()))) {
+            Revision revision = store.log.liveBefore(key, RevisionLog.firstRow(pinned + 1));
+            if (revision != null) {
                 met = true;
                 if (!satisfied(compare, order(store, compare, revision))) {
                     return false;
@@ -30,7 +30,7 @@ final class GuardEvaluator {
 
     private static int order(KvContent store, Compare compare, Revision revision) {
         if (compare.getTarget() != CompareTarget.VALUE) {
-            return order(compare, revision.version, revision.createRevision, revision.main(), revision.lease);
+            return order(compare, revision.version(), revision.createRevision(), revision.main(), revision.lease());
         }
         byte[] value = store.values.get(revision);
         // Null only if the pinned revision was compacted meanwhile; the caller detects that and retries.

@@ -4,39 +4,41 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
-import org.jspecify.annotations.Nullable;
+import dev.rollcall.storage.row.KvRow;
 
-/** Converts revisions to API messages. The messages share the revision's byte arrays, which never change. */
+/** Converts rows to API messages. The messages share their byte arrays, which never change. */
 final class KeyValues {
     private KeyValues() {}
 
-    /** The message for a key that is not deleted. The value is left out if null. */
-    static KeyValue of(Revision revision, byte @Nullable [] value) {
-        KeyValue.Builder kv = KeyValue.newBuilder()
-                .setKey(UnsafeByteOperations.unsafeWrap(revision.owner.key))
-                .setCreateRevision(revision.createRevision)
-                .setModRevision(revision.main())
-                .setVersion(revision.version)
-                .setLease(revision.lease);
-        return value == null
-                ? kv.build()
-                : kv.setValue(UnsafeByteOperations.unsafeWrap(value)).build();
+    /** The message for a row. Empty fields are left out. */
+    static KeyValue of(KvRow row) {
+        return KeyValue.newBuilder()
+                .setKey(UnsafeByteOperations.unsafeWrap(row.key()))
+                .setCreateRevision(row.createRevision())
+                .setModRevision(row.main())
+                .setVersion(row.version())
+                .setLease(row.lease())
+                .setValue(UnsafeByteOperations.unsafeWrap(row.value()))
+                .build();
     }
 
     /** Size of the message of {@link #of} as a field of a response, without reading the value. */
-    static int fieldBytes(Revision revision, boolean keysOnly) {
-        int bytes = bytesField(revision.owner.key.length)
-                + numberField(revision.createRevision)
-                + numberField(revision.main())
-                + numberField(revision.version)
-                + numberField(revision.lease)
-                + bytesField(keysOnly ? 0 : revision.valueBytes());
-        return bytesField(bytes);
+    static int fieldBytes(IndexedKey key, Revision revision, boolean keysOnly) {
+        return bytesField(bytesField(key.length())
+                + numberFields(revision.createRevision(), revision.main(), revision.version(), revision.lease())
+                + bytesField(keysOnly ? 0 : revision.valueBytes()));
     }
 
     /** Size of the message of {@link #event}. The type of a put is the default, and left out. */
-    static int eventBytes(Revision revision) {
-        return fieldBytes(revision, false) + numberField(revision.tombstone() ? Event.EventType.DELETE_VALUE : 0);
+    static int eventBytes(KvRow row) {
+        int bytes = bytesField(row.key().length)
+                + numberFields(row.createRevision(), row.main(), row.version(), row.lease())
+                + bytesField(row.value().length);
+        return bytesField(bytes) + numberField(row.tombstone() ? Event.EventType.DELETE_VALUE : 0);
+    }
+
+    private static int numberFields(long created, long modified, long version, long lease) {
+        return numberField(created) + numberField(modified) + numberField(version) + numberField(lease);
     }
 
     /** All tags have one byte, and empty fields are left out. */
@@ -49,15 +51,10 @@ final class KeyValues {
     }
 
     /** The watch event, whose default type is a put. A delete event has only the key and its revision. */
-    static Event event(Revision revision, byte[] value) {
-        if (!revision.tombstone()) {
-            return Event.newBuilder().setKv(of(revision, value)).build();
-        }
+    static Event event(KvRow row) {
         return Event.newBuilder()
-                .setType(Event.EventType.DELETE)
-                .setKv(KeyValue.newBuilder()
-                        .setKey(UnsafeByteOperations.unsafeWrap(revision.owner.key))
-                        .setModRevision(revision.main()))
+                .setType(row.tombstone() ? Event.EventType.DELETE : Event.EventType.PUT)
+                .setKv(of(row))
                 .build();
     }
 }

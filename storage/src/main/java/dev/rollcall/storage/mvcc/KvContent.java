@@ -2,6 +2,8 @@ package dev.rollcall.storage.mvcc;
 
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.mvcc.RangeUsage.Size;
+import dev.rollcall.storage.row.KvRow;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -10,26 +12,30 @@ import org.jspecify.annotations.Nullable;
  * others. Installing a snapshot replaces it as a whole. Only the apply thread writes; readers take no lock.
  */
 final class KvContent {
-    /** Measured heap use of a key in the index, without its bytes. */
+    /**
+     * What a key counts in the heap, without its bytes. Its page needs less. The rest is for the rows that wait for the state file
+     * when one request deletes all keys, and for the copy in its lease.
+     */
     static final int KEY_BYTES = 80;
 
-    /** Measured heap use of a revision, without its value. */
+    /** The same for a revision, without its value. */
     static final int REVISION_BYTES = 74;
 
     final KeyIndex index = new KeyIndex();
-    final RangeUsage usage = new RangeUsage(index);
     final RevisionLog log = new RevisionLog();
+    final RangeUsage usage = new RangeUsage(index, log);
     final ValueCache values;
     final ReadPins pins = new ReadPins();
     private final AtomicLong indexBytes = new AtomicLong();
     private final AtomicLong liveKeys = new AtomicLong();
+    private volatile long unusedIdBytes;
     private volatile long revision = 1;
     private volatile long compactRevision;
     private volatile long compactFinished;
     private volatile long sweepRevision;
 
     KvContent(ValueLoader cold, long valueCacheBytes) {
-        values = new ValueCache(cold, valueCacheBytes);
+        values = new ValueCache(log, cold, valueCacheBytes);
     }
 
     /** Newest published revision. */
@@ -54,7 +60,7 @@ final class KvContent {
 
     /** Estimated heap use of keys and revisions, without values. */
     long indexBytes() {
-        return indexBytes.get();
+        return indexBytes.get() + unusedIdBytes;
     }
 
     /** Number of keys that are not deleted. */
@@ -82,36 +88,47 @@ final class KvContent {
         compactFinished = finished;
     }
 
-    /** Appends the newest revision. Apply thread. */
-    void append(Revision newest, int checksum) {
-        KeyHistory owner = newest.owner;
-        Revision before = owner.newest();
+    /**
+     * Appends the newest revision of a key. Apply thread.
+     *
+     * @param before its newest revision so far
+     */
+    Revision append(IndexedKey key, @Nullable Revision before, KvRow row) {
         boolean wasLive = before != null && !before.tombstone();
-        if (wasLive == newest.tombstone()) {
+        if (wasLive == row.tombstone()) {
             liveKeys.addAndGet(wasLive ? -1 : 1);
         }
-        count(newest, 1);
-        owner.append(newest);
-        log.append(newest, checksum);
+        count(row.key(), Size.ofRevision(row.key().length, row.value().length, before == null));
+        // A reader that sees the key's new head must find its row.
+        Revision added = log.append(row, key.id(), before);
+        key.setNewest(row.rowId(), row.tombstone());
+        return added;
     }
 
-    /** Removes the oldest revision of a key, and the key with its last revision. Apply thread. */
+    /** Accounts for the oldest revision of a key, which the log drops, and removes the key with its last one. Apply thread. */
     void drop(Revision oldest) {
-        KeyHistory owner = oldest.owner;
-        owner.dropOldest(oldest);
-        count(oldest, -1);
-        if (owner.isEmpty()) {
-            index.remove(owner);
+        byte[] key = Objects.requireNonNull(keyOf(oldest)).bytes();
+        if (!oldest.superseded()) {
+            index.remove(key);
         }
+        count(
+                key,
+                Size.ofRevision(key.length, oldest.valueBytes(), !oldest.superseded())
+                        .times(-1));
     }
 
-    /** Counts a revision while it is not in its history: before it is appended, or after it is dropped. */
-    private void count(Revision revision, int sign) {
-        KeyHistory owner = revision.owner;
-        Size change = Size.ofRevision(owner.key.length, revision.valueBytes(), owner.isEmpty())
-                .times(sign);
+    private void count(byte[] key, Size change) {
         indexBytes.addAndGet(change.indexBytes());
-        usage.add(owner.key, change);
+        if (unusedIdBytes != index.ids.unusedBytes()) {
+            unusedIdBytes = index.ids.unusedBytes();
+        }
+        usage.add(key, change);
+    }
+
+    /** The key of a revision. The result is null or invalid if the revision was compacted. */
+    @Nullable
+    IndexedKey keyOf(Revision revision) {
+        return index.ids.find(revision.keyId());
     }
 
     /**
@@ -125,17 +142,15 @@ final class KvContent {
     @Nullable
     Integer hash(long compacted, long upTo) {
         int sum = 0;
-        for (KeyHistory history : index.all()) {
-            Revision[] all = history.all();
-            for (int i = 0; i < all.length && all[i].main() <= upTo; i++) {
-                boolean last = i + 1 == all.length || all[i + 1].main() > compacted;
-                if (all[i].main() > compacted || (last && Compactor.isRetained(all[i], compacted))) {
-                    byte[] value = values.getUncached(all[i]);
-                    if (value == null) {
-                        return null;
-                    }
-                    sum += (int) all[i].row(value).crc();
+        for (IndexedKey key : index.all()) {
+            Revision next = log.before(key, RevisionLog.firstRow(upTo + 1));
+            while (next != null && (next.main() > compacted || Compactor.isRetained(next, compacted))) {
+                byte[] value = values.getUncached(next);
+                if (value == null) {
+                    return null;
                 }
+                sum += (int) next.row(key.bytes(), value).computedCrc();
+                next = next.main() > compacted ? log.find(next.previous()) : null;
             }
         }
         return sum;

@@ -228,6 +228,8 @@ public final class KvStore {
         TxnResponse.Builder body = TxnResponse.newBuilder().setSucceeded(succeeded);
         for (RequestOp op : ops) {
             RangeResponse.Builder range = new RangeQuery(content, op.getRequestRange(), light, sizeCheck).build(newest);
+            // The operation may name a revision below the pinned one, which a compaction has passed meanwhile.
+            content.checkReadableInTxn(op.getRequestRange().getRevision(), newest);
             if (range == null) {
                 return null;
             }
@@ -239,8 +241,8 @@ public final class KvStore {
 
     private static boolean isLight(KvContent content, List<Compare> compares, LightReadLimit light) {
         for (Compare compare : compares) {
-            for (KeyHistory history : content.index.in(KeyInterval.of(compare.getKey(), compare.getRangeEnd()))) {
-                Revision newest = history.newest();
+            for (IndexedKey key : content.index.in(KeyInterval.of(compare.getKey(), compare.getRangeEnd()))) {
+                Revision newest = content.log.find(key.newestRow());
                 boolean inMemory = newest == null || content.values.getIfPresent(newest) != null;
                 if (!light.tryAddKey() || !inMemory) {
                     return false;

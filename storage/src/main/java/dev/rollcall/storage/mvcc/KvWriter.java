@@ -9,6 +9,7 @@ import dev.rollcall.storage.row.KvRow;
 import dev.rollcall.storage.row.StateMeta;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,8 +26,7 @@ public final class KvWriter {
     private final LeaseTable leases;
     private final RowChangeListener changes;
     private final List<RevisionEvents> unpublished = new ArrayList<>();
-    private List<Revision> events = new ArrayList<>();
-    private List<byte[]> eventValues = new ArrayList<>();
+    private List<RevisionEvents.Change> events = new ArrayList<>();
     private long finished;
 
     public KvWriter(KvStore store, LeaseTable leases, RowChangeListener changes) {
@@ -40,22 +40,23 @@ public final class KvWriter {
      * Loads a row of the state file at start. Rows must come in the order of their ids; their values stay in the file.
      */
     public void restore(KvRow row) {
-        KeyHistory history = store.current().index.getOrAdd(row.key());
-        Revision revision = Revision.stored(history, row);
-        if (row.tombstone() != revision.tombstone()) {
+        if (row.tombstone() != (row.version() == 0)) {
             throw new IllegalStateException("row " + row.rowId() + " of the state file is inconsistent");
         }
-        store.current().append(revision, (int) row.crc());
+        IndexedKey key = store.current().index.getOrAdd(row.key());
+        store.current().append(key, newest(key), row);
     }
 
     /**
      * Finishes loading after the last row: attaches keys to their leases and publishes the revision of the state file.
      */
     public void finishRestore(StateMeta meta) {
-        for (KeyHistory history : store.current().index.all()) {
-            Revision newest = history.newest();
-            if (newest != null && newest.lease != 0) {
-                leases.attach(newest.lease, history.key);
+        KvContent content = store.current();
+        for (Revision row = content.log.ceiling(0); row != null; row = content.log.after(row)) {
+            if (row.lease() != 0 && !row.superseded()) {
+                leases.attach(
+                        row.lease(), Objects.requireNonNull(content.keyOf(row)).bytes());
+                leases.countRevision(row.lease(), row.main(), 1);
             }
         }
         finished = meta.revision();
@@ -93,10 +94,11 @@ public final class KvWriter {
 
     /** The key as seen by the current request; null if it does not exist. May block on disk reads. */
     public @Nullable KeyValue get(byte[] key) {
-        Revision newest = findLive(key);
+        IndexedKey live = findLive(key);
+        Revision newest = live == null ? null : newest(live);
         return newest == null
                 ? null
-                : KeyValues.of(newest, store.current().values.getPinned(newest, true));
+                : KeyValues.of(newest.row(key, store.current().values.getPinned(newest, true)));
     }
 
     /** Whether the key exists. */
@@ -139,10 +141,9 @@ public final class KvWriter {
     /** Existing keys in a range, in order, at most {@code limit}. */
     public List<byte[]> keys(KeyInterval range, int limit) {
         List<byte[]> found = new ArrayList<>();
-        for (KeyHistory history : store.current().index.in(range)) {
-            Revision newest = history.newest();
-            if (newest != null && !newest.tombstone()) {
-                found.add(history.key);
+        for (IndexedKey key : store.current().index.in(range)) {
+            if (key.endsWithPutBelow(Long.MAX_VALUE)) {
+                found.add(key.bytes());
                 if (found.size() == limit) {
                     break;
                 }
@@ -154,30 +155,31 @@ public final class KvWriter {
     /** Sets a key. The lease must exist unless it is 0. The arrays must not be modified afterwards. */
     public void put(byte[] key, byte[] value, long lease) {
         store.operations().put(key.length + value.length);
-        KeyHistory history = store.current().index.getOrAdd(key);
-        Revision before = history.newest();
-        long oldLease = before == null ? 0 : before.lease;
+        IndexedKey indexed = store.current().index.getOrAdd(key);
+        byte[] shared = key.length > KeyPage.MAX_PACKED_BYTES ? indexed.bytes() : key;
+        Revision before = newest(indexed);
+        long oldLease = before == null ? 0 : before.lease();
         if (oldLease != lease) {
-            detach(oldLease, history.key);
+            detach(oldLease, shared);
             if (lease != 0) {
-                leases.attach(lease, history.key);
+                leases.attach(lease, shared);
             }
         }
         Revision live = before == null || before.tombstone() ? null : before;
-        long created = live == null ? finished + 1 : live.createRevision;
-        long version = live == null ? 1 : live.version + 1;
-        append(new Revision(history, nextRowId(), created, version, lease, value), value);
+        long created = live == null ? finished + 1 : live.createRevision();
+        long version = live == null ? 1 : live.version() + 1;
+        append(indexed, before, new KvRow(finished + 1, nextChange(), shared, created, version, lease, false, value));
     }
 
     /** Deletes a key. Returns false if it does not exist. */
     public boolean delete(byte[] key) {
-        Revision before = findLive(key);
-        if (before == null) {
+        IndexedKey live = findLive(key);
+        if (live == null) {
             return false;
         }
-        detach(before.lease, before.owner.key);
-        byte[] none = new byte[0];
-        append(new Revision(before.owner, nextRowId(), 0, 0, 0, none), none);
+        Revision before = Objects.requireNonNull(newest(live));
+        detach(before.lease(), key);
+        append(live, before, new KvRow(finished + 1, nextChange(), key, 0, 0, 0, true, ValueCache.EMPTY));
         return true;
     }
 
@@ -185,9 +187,8 @@ public final class KvWriter {
     public void finishRevision() {
         if (!events.isEmpty()) {
             finished++;
-            unpublished.add(new RevisionEvents(events, eventValues));
+            unpublished.add(new RevisionEvents(events));
             events = new ArrayList<>();
-            eventValues = new ArrayList<>();
         }
     }
 
@@ -203,26 +204,32 @@ public final class KvWriter {
         }
     }
 
-    private void append(Revision revision, byte[] value) {
-        KvRow row = revision.row(value);
-        store.current().append(revision, (int) row.crc());
-        store.current().values.added(revision, value);
-        events.add(revision);
-        eventValues.add(value);
+    private void append(IndexedKey key, @Nullable Revision before, KvRow row) {
+        KvContent content = store.current();
+        Revision added = content.append(key, before, row);
+        content.values.added(added, row.value());
+        if (before != null) {
+            leases.countRevision(before.lease(), before.main(), -1);
+        }
+        leases.countRevision(row.lease(), row.main(), 1);
+        events.add(new RevisionEvents.Change(row, added.formerLease()));
         changes.added(row);
     }
 
-    private long nextRowId() {
+    private int nextChange() {
         if (events.size() >= CHANGES_MAX) {
             throw new IllegalStateException("more than " + CHANGES_MAX + " changes in revision " + (finished + 1));
         }
-        return KvRow.rowId(finished + 1, events.size());
+        return events.size();
     }
 
-    private @Nullable Revision findLive(byte[] key) {
-        KeyHistory history = store.current().index.get(key);
-        Revision newest = history == null ? null : history.newest();
-        return newest == null || newest.tombstone() ? null : newest;
+    private @Nullable IndexedKey findLive(byte[] key) {
+        IndexedKey found = store.current().index.get(key);
+        return found != null && found.endsWithPutBelow(Long.MAX_VALUE) ? found : null;
+    }
+
+    private @Nullable Revision newest(IndexedKey key) {
+        return store.current().log.find(key.newestRow());
     }
 
     private void detach(long lease, byte[] key) {

@@ -17,6 +17,16 @@ final class LightReadLimit {
         return ++keys <= KEYS;
     }
 
+    /** Counts all keys of a range. Returns false if the limit is exceeded. */
+    boolean tryAddKeys(Iterable<IndexedKey> range) {
+        for (IndexedKey unused : range) {
+            if (!tryAddKey()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** Counts more bytes. Returns false if the limit is exceeded. */
     boolean tryAddBytes(long added) {
         bytes += added;

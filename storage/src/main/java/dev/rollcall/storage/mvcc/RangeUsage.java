@@ -15,6 +15,7 @@ public final class RangeUsage {
     private static final int ROW_BYTES = 64;
 
     private final KeyIndex index;
+    private final RevisionLog log;
     /** Each part by its first key. It ends where the next one begins. The gaps between ranges are empty. */
     private final ConcurrentSkipListMap<byte[], Optional<Size>> parts =
             new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
@@ -38,7 +39,8 @@ public final class RangeUsage {
         }
     }
 
-    RangeUsage(KeyIndex index) {
+    RangeUsage(KeyIndex index, RevisionLog log) {
+        this.log = log;
         this.index = index;
     }
 
@@ -73,10 +75,9 @@ public final class RangeUsage {
 
     private Size measure(byte[] start) {
         Size sum = Size.ZERO;
-        for (KeyHistory history : index.between(start, parts.higherKey(start))) {
-            Revision[] revisions = history.all();
-            for (int i = 0; i < revisions.length; i++) {
-                sum = sum.plus(Size.ofRevision(history.key.length, revisions[i].valueBytes(), i == 0));
+        for (IndexedKey key : index.between(start, parts.higherKey(start))) {
+            for (Revision next = log.find(key.newestRow()); next != null; next = log.find(next.previous())) {
+                sum = sum.plus(Size.ofRevision(key.length(), next.valueBytes(), !next.superseded()));
             }
         }
         return sum;

@@ -53,10 +53,10 @@ public final class ResponseEncoder implements AutoCloseable {
     private boolean closed;
 
     private Piece piece = new Piece(NOTHING);
-    private Iterator<Revision> revisions = Collections.emptyIterator();
+    private Iterator<RangeQuery.Match> revisions = Collections.emptyIterator();
 
     /** The key that is being encoded; null for the head of the piece. */
-    private @Nullable Revision current;
+    private RangeQuery.@Nullable Match current;
 
     private int offset;
 
@@ -154,7 +154,7 @@ public final class ResponseEncoder implements AutoCloseable {
         DeferredResponse.Range range = ranges.removeFirst();
         sizeCheck.add(PIECE_BYTES);
         RangeQuery.Selection keys = new RangeQuery(content, range.request(), null, sizeCheck).select(range.endRow());
-        heldBytes += (long) keys.listed() * Integer.BYTES;
+        heldBytes += (long) keys.listed() * Long.BYTES;
         return keys;
     }
 
@@ -222,20 +222,19 @@ public final class ResponseEncoder implements AutoCloseable {
         current = null;
         piece = pieces.removeFirst();
         RangeQuery.Selection keys = piece.keys();
-        revisions =
-                keys == null ? Collections.emptyIterator() : keys.revisions().iterator();
+        revisions = keys == null ? Collections.emptyIterator() : keys.matches().iterator();
     }
 
     private byte[] encodeCurrent(boolean cache) {
-        Revision revision = current;
+        RangeQuery.Match match = current;
         RangeQuery.Selection keys = piece.keys();
-        if (revision == null || keys == null) {
+        if (match == null || keys == null) {
             return piece.head();
         }
-        byte[] value = keys.keysOnly() ? null : content.values.getPinned(revision, cache);
-        byte[] bytes = piece.field().apply(KeyValues.of(revision, value)).toByteArray();
-        if (bytes.length != KeyValues.fieldBytes(revision, keys.keysOnly())) {
-            throw new IllegalStateException("row " + revision.rowId + " does not have its computed size");
+        byte[] value = keys.keysOnly() ? ValueCache.EMPTY : content.values.getPinned(match.revision(), cache);
+        byte[] bytes = piece.field().apply(match.message(value)).toByteArray();
+        if (bytes.length != match.fieldBytes(keys.keysOnly())) {
+            throw new IllegalStateException("row " + match.revision().rowId() + " does not have its computed size");
         }
         return bytes;
     }

@@ -1,113 +1,119 @@
 package dev.rollcall.storage.mvcc;
 
 import dev.rollcall.storage.row.KvRow;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One revision of one key in memory. Its value may be in the file only.
- *
- * <p>Created by the apply thread. Immutable except for the value, which {@link ValueCache} evicts and reloads, and
- * two flags for the cache.
+ * A view of one revision of one key in its page. Its value may be in the file only. The view keeps the whole page alive, so what
+ * lasts holds a row id instead.
  */
-final class Revision {
-    private static final VarHandle VALUE;
-    private static final VarHandle STATE;
-    private static final int REFERENCED = 1;
-    private static final int SUPERSEDED = 2;
-    private static final int FLAG_BITS = 2;
+record Revision(RevisionPage page, int slot) {
+    static final int COLUMNS = 10;
 
-    static {
-        try {
-            VALUE = MethodHandles.lookup().findVarHandle(Revision.class, "value", byte[].class);
-            STATE = MethodHandles.lookup().findVarHandle(Revision.class, "state", int.class);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
+    private static final int KEY_ID = 0;
+    private static final int CREATE_REVISION = 1;
+    private static final int VERSION = 2;
+    private static final int LEASE = 3;
+    private static final int VALUE_BYTES = 4;
+    private static final int CHECKSUM = 5;
+    private static final int PREVIOUS = 6;
+    private static final int JUMP = 7;
+    private static final int JUMP_LEVEL = 8;
+    private static final int FORMER_LEASE = 9;
+
+    /** Appends a row to an open page. {@link RevisionLog} explains the links to earlier rows. */
+    static Revision append(
+            RevisionPage page, KvRow row, int keyId, @Nullable Revision before, long jump, long jumpLevel) {
+        int slot = page.size();
+        page.columns.set(slot, KEY_ID, keyId);
+        page.columns.set(slot, CREATE_REVISION, row.createRevision());
+        page.columns.set(slot, VERSION, row.version());
+        page.columns.set(slot, LEASE, row.lease());
+        page.columns.set(slot, VALUE_BYTES, row.value().length);
+        page.columns.set(slot, CHECKSUM, row.crc());
+        page.columns.set(slot, PREVIOUS, before == null ? 0 : before.rowId());
+        page.columns.set(slot, FORMER_LEASE, before == null || before.lease() == row.lease() ? 0 : before.lease());
+        page.columns.set(slot, JUMP, jump);
+        page.columns.set(slot, JUMP_LEVEL, jumpLevel);
+        return page.append(row.rowId());
     }
 
-    private static final byte[] NO_VALUE = {};
-
-    final KeyHistory owner;
-    final long rowId;
-    final long createRevision;
-    final long version;
-    final long lease;
-    private volatile byte @Nullable [] value;
-
-    /** The size of the value and two flags. Separate fields would make each revision 8 bytes larger. */
-    private volatile int state;
-
-    Revision(KeyHistory owner, long rowId, long createRevision, long version, long lease, byte[] value) {
-        this.owner = owner;
-        this.rowId = rowId;
-        this.createRevision = createRevision;
-        this.version = version;
-        this.lease = lease;
-        this.value = version == 0 ? NO_VALUE : value;
-        this.state = value.length << FLAG_BITS;
+    long rowId() {
+        return page.rowId(slot);
     }
 
-    /** A revision whose value stays in the file. */
-    static Revision stored(KeyHistory owner, KvRow row) {
-        Revision revision =
-                new Revision(owner, row.rowId(), row.createRevision(), row.version(), row.lease(), row.value());
-        if (!revision.tombstone()) {
-            revision.evictValue();
-        }
-        return revision;
+    long main() {
+        return RevisionLog.revisionOf(rowId());
+    }
+
+    int keyId() {
+        return (int) page.columns.get(slot, KEY_ID);
+    }
+
+    long createRevision() {
+        return page.columns.get(slot, CREATE_REVISION);
+    }
+
+    long version() {
+        return page.columns.get(slot, VERSION);
+    }
+
+    boolean tombstone() {
+        return version() == 0;
+    }
+
+    long lease() {
+        return page.columns.get(slot, LEASE);
+    }
+
+    /** See {@link RevisionEvents#formerLease}. */
+    long formerLease() {
+        return page.columns.get(slot, FORMER_LEASE);
     }
 
     /** Size of the value, wherever it is. */
     int valueBytes() {
-        return state >>> FLAG_BITS;
+        return (int) page.columns.get(slot, VALUE_BYTES);
     }
 
-    /** Whether the value was read since {@link ValueCache} last examined it. */
-    boolean referenced() {
-        return (state & REFERENCED) != 0;
+    /** As in the state file. */
+    int checksum() {
+        return (int) page.columns.get(slot, CHECKSUM);
     }
 
-    void setReferenced(boolean referenced) {
-        if (referenced != referenced()) {
-            var unused = (int) STATE.getAndBitwiseXor(this, REFERENCED);
-        }
+    long previous() {
+        return page.columns.get(slot, PREVIOUS);
     }
 
-    /** Whether the key has a newer revision, so that compaction may delete this one. */
+    long jump() {
+        return page.columns.get(slot, JUMP);
+    }
+
+    long jumpLevel() {
+        return page.columns.get(slot, JUMP_LEVEL);
+    }
+
+    /** The next row of the key, or 0. Only the apply thread can rely on it. */
+    long successor() {
+        return page.successor(slot);
+    }
+
     boolean superseded() {
-        return (state & SUPERSEDED) != 0;
+        return successor() != 0;
     }
 
-    void setSuperseded() {
-        var unused = (int) STATE.getAndBitwiseOr(this, SUPERSEDED);
+    ValueCache.@Nullable Entry cached() {
+        return page.values.get(slot);
     }
 
-    long main() {
-        return rowId >>> KvRow.SUB_BITS;
+    boolean replaceCached(ValueCache.@Nullable Entry expected, ValueCache.@Nullable Entry next) {
+        return page.values.compareAndSet(slot, expected, next);
     }
 
-    boolean tombstone() {
-        return version == 0;
-    }
-
-    /** The row for the state file. */
-    KvRow row(byte[] rowValue) {
-        int sub = (int) (rowId & ((1 << KvRow.SUB_BITS) - 1));
-        return new KvRow(main(), sub, owner.key, createRevision, version, lease, tombstone(), rowValue);
-    }
-
-    byte @Nullable [] value() {
-        return value;
-    }
-
-    /** Caches a loaded value. Returns false if another thread has already done so. */
-    boolean cacheValue(byte[] loaded) {
-        return VALUE.compareAndSet(this, null, loaded);
-    }
-
-    void evictValue() {
-        value = null;
+    /** The row of the state file, with the checksum that it was written with. */
+    KvRow row(byte[] key, byte[] value) {
+        int sub = (int) (rowId() - RevisionLog.firstRow(main()));
+        long crc = Integer.toUnsignedLong(checksum());
+        return new KvRow(main(), sub, key, createRevision(), version(), lease(), tombstone(), value, crc);
     }
 }

@@ -84,8 +84,7 @@ public final class RevisionFeed {
         long last = Math.min(Math.min(toRevision, content.revision()), from + maxRevisions - 1);
         List<RevisionEvents> found = new ArrayList<>();
         if (from <= last) {
-            List<Revision> rows = content.log.between(RevisionLog.firstRow(from), RevisionLog.firstRow(last + 1));
-            boolean complete = read(content, rows, found);
+            boolean complete = read(content, from, last, found);
             Reject.when(fromRevision < content.compactRevision(), EtcdError.COMPACTED);
             if (!complete || found.isEmpty()) {
                 throw content.values.missing("history from revision " + from + " to " + last);
@@ -94,21 +93,25 @@ public final class RevisionFeed {
         return found;
     }
 
-    private boolean read(KvContent content, List<Revision> rows, List<RevisionEvents> found) {
-        List<byte[]> values = new ArrayList<>();
+    /** Returns false if a row is missing. */
+    private boolean read(KvContent content, long from, long last, List<RevisionEvents> found) {
+        RowViews rows = new RowViews();
         long size = 0;
-        for (int i = 0; i < rows.size() && size < limitBytes; i++) {
-            Revision row = rows.get(i);
+        Revision row = content.log.ceiling(RevisionLog.firstRow(from));
+        while (row != null && row.main() <= last && size < limitBytes) {
+            IndexedKey key = content.keyOf(row);
             byte[] value = content.values.getUncached(row);
-            if (value == null) {
+            if (key == null || value == null) {
                 return false;
             }
-            values.add(value);
-            if (i + 1 == rows.size() || rows.get(i + 1).main() != row.main()) {
-                RevisionEvents whole = new RevisionEvents(rows.subList(i + 1 - values.size(), i + 1), values);
+            rows.append(key, row, value);
+            long revision = row.main();
+            row = content.log.after(row);
+            if (row == null || row.main() != revision) {
+                RevisionEvents whole = new RevisionEvents(rows);
                 found.add(whole);
                 size += whole.sizeBytes();
-                values.clear();
+                rows = new RowViews();
             }
         }
         return true;
@@ -126,9 +129,9 @@ public final class RevisionFeed {
                 return null;
             }
             if (value == null) {
-                throw content.values.missing("row " + before.rowId);
+                throw content.values.missing("row " + before.rowId());
             }
-            return KeyValues.of(before, value);
+            return KeyValues.of(before.row(key, value));
         });
     }
 
@@ -143,9 +146,8 @@ public final class RevisionFeed {
         if (content.compactRevision() >= modRevision) {
             return null;
         }
-        KeyHistory history = content.index.get(key);
-        Revision before = history == null ? null : history.at(modRevision - 1);
-        return before == null || before.tombstone() ? null : before;
+        IndexedKey found = content.index.get(key);
+        return found == null ? null : content.log.liveBefore(found, RevisionLog.firstRow(modRevision));
     }
 
     /** Adds the next revision. It becomes visible when the store publishes it. Apply thread. */

@@ -14,26 +14,48 @@ import org.jspecify.annotations.Nullable;
  * backlog bounds them.
  *
  * <p>Any thread may call {@link #get}. A loaded value of a key's newest revision is cached, and the calling thread
- * evicts others. Each revision with a cached value is in exactly one queue, and is owned by the thread that polled it.
+ * evicts others. Each cached value is in exactly one queue, and is owned by the thread that polled it.
  */
 final class ValueCache {
-    /** The objects of a value, its place in a queue, its revision and its key. */
-    private static final int OVERHEAD_BYTES = 192;
+    static final byte[] EMPTY = {};
+
+    /** Twice the objects of a value and its place in a queue, because their number decides the pause of a collection. */
+    private static final int OVERHEAD_BYTES = 160;
     /** Limit for values on probation, at most a sixteenth of the whole limit. */
     private static final long PROBATION_BYTES = 1L << 20;
     /** Most values that a read or write moves out of probation, or gives a second chance, to bound its time. */
     private static final int SCAN_MAX = 64;
 
+    /** The value of a row. Copies of its page share it, so that an eviction reaches all of them. */
+    static final class Entry {
+        private final long rowId;
+        private final int heapBytes;
+
+        /** Null once it is evicted. */
+        private volatile byte @Nullable [] value;
+
+        /** Whether the value was read since it was last examined. A lost update only changes what is evicted. */
+        private boolean referenced;
+
+        private Entry(Revision revision, byte[] value) {
+            this.rowId = revision.rowId();
+            this.heapBytes = OVERHEAD_BYTES + value.length;
+            this.value = value;
+        }
+    }
+
+    private final RevisionLog log;
     private final ValueLoader loader;
     private final long limitBytes;
     private final long probationLimitBytes;
-    private final ConcurrentLinkedQueue<Revision> clock = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<Entry> clock = new ConcurrentLinkedQueue<>();
     private final AtomicLong bytes = new AtomicLong();
-    private final ConcurrentLinkedQueue<Revision> probation = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<Entry> probation = new ConcurrentLinkedQueue<>();
     private final AtomicLong probationBytes = new AtomicLong();
     private volatile long flushedRevision;
 
-    ValueCache(ValueLoader loader, long limitBytes) {
+    ValueCache(RevisionLog log, ValueLoader loader, long limitBytes) {
+        this.log = log;
         this.loader = loader;
         this.limitBytes = limitBytes;
         this.probationLimitBytes = Math.min(limitBytes / 16, PROBATION_BYTES);
@@ -41,10 +63,12 @@ final class ValueCache {
 
     /** Adds the value of a new revision. Apply thread. */
     void added(Revision revision, byte[] value) {
-        if (!revision.tombstone()) {
-            bytes.addAndGet(bytesOf(revision));
-            probationBytes.addAndGet(bytesOf(revision));
-            probation.add(revision);
+        if (value.length > 0) {
+            Entry entry = new Entry(revision, value);
+            revision.replaceCached(null, entry);
+            bytes.addAndGet(entry.heapBytes);
+            probationBytes.addAndGet(entry.heapBytes);
+            probation.add(entry);
             evictProbation(SCAN_MAX);
             evict();
         }
@@ -67,17 +91,21 @@ final class ValueCache {
             return cached;
         }
         byte[] loaded = load(revision);
-        if (loaded != null && !revision.superseded() && revision.cacheValue(loaded)) {
-            bytes.addAndGet(bytesOf(revision));
-            clock.add(revision);
-            evict();
+        if (loaded != null && !revision.superseded()) {
+            Entry known = revision.cached();
+            Entry entry = new Entry(revision, loaded);
+            if ((known == null || known.value == null) && revision.replaceCached(known, entry)) {
+                bytes.addAndGet(entry.heapBytes);
+                clock.add(entry);
+                evict();
+            }
         }
         return loaded;
     }
 
     /** As {@link #get}, without caching or marking the value, so that full scans do not evict values in use. */
     byte @Nullable [] getUncached(Revision revision) {
-        byte[] cached = revision.value();
+        byte[] cached = cached(revision, false);
         return cached != null ? cached : load(revision);
     }
 
@@ -85,15 +113,15 @@ final class ValueCache {
     byte[] getPinned(Revision revision, boolean cache) {
         byte[] value = cache ? get(revision) : getUncached(revision);
         if (value == null) {
-            throw missing("row " + revision.rowId);
+            throw missing("row " + revision.rowId());
         }
         return value;
     }
 
     private byte @Nullable [] load(Revision revision) {
-        byte[] loaded = loader.value(revision.rowId);
-        if (loaded == null && !revision.superseded() && !revision.tombstone()) {
-            throw missing("row " + revision.rowId);
+        byte[] loaded = loader.value(revision.rowId());
+        if (loaded == null && log.find(revision.rowId()) != null) {
+            throw missing("row " + revision.rowId());
         }
         return loaded;
     }
@@ -105,16 +133,18 @@ final class ValueCache {
 
     /** The value if it is cached, else null. */
     byte @Nullable [] getIfPresent(Revision revision) {
-        byte[] cached = revision.value();
-        if (cached != null) {
-            revision.setReferenced(true);
-        }
-        return cached;
+        return cached(revision, true);
     }
 
-    /** Includes the revision and its key, which a queue still holds after a compaction has taken them out of the index. */
-    private static long bytesOf(Revision revision) {
-        return (long) OVERHEAD_BYTES + revision.valueBytes() + revision.owner.key.length;
+    private static byte @Nullable [] cached(Revision revision, boolean mark) {
+        Entry entry = revision.cached();
+        if (entry == null) {
+            return revision.valueBytes() == 0 ? EMPTY : null;
+        }
+        if (mark && !entry.referenced) {
+            entry.referenced = true;
+        }
+        return entry.value;
     }
 
     long sizeBytes() {
@@ -127,44 +157,50 @@ final class ValueCache {
      */
     private void evictProbation(int scanMax) {
         for (int scanned = 0; scanned < scanMax && probationBytes.get() > probationLimitBytes; scanned++) {
-            Revision first = probation.peek();
-            Revision oldest = first == null || first.main() > flushedRevision ? null : probation.poll();
+            Entry first = probation.peek();
+            Entry oldest = first == null || isUnflushed(first) ? null : probation.poll();
             if (oldest == null) {
                 return;
             }
-            byte[] value = oldest.value();
-            probationBytes.addAndGet(-bytesOf(oldest));
+            probationBytes.addAndGet(-oldest.heapBytes);
             // The state writer calls this too, so the polled revision may not be the one that was peeked.
-            evictOrKeep(oldest, value);
+            evictOrKeep(oldest);
         }
     }
 
     /** Evicts down to the limit, because one large value can need the space of thousands. */
     private void evict() {
         for (int scanned = 0; bytes.get() > limitBytes; scanned++) {
-            Revision oldest = clock.poll();
+            Entry oldest = clock.poll();
             if (oldest == null) {
                 return;
             }
             boolean lastChance = scanned >= SCAN_MAX;
             if (lastChance) {
-                oldest.setReferenced(false);
+                oldest.referenced = false;
             }
-            evictOrKeep(oldest, oldest.value());
-            if (lastChance && oldest.value() != null) {
+            evictOrKeep(oldest);
+            if (lastChance && oldest.value != null) {
                 return; // the queue may hold only values that cannot be evicted yet
             }
         }
     }
 
-    private void evictOrKeep(Revision oldest, byte @Nullable [] value) {
-        boolean keep = oldest.main() > flushedRevision || (oldest.referenced() && !oldest.superseded());
-        if (keep || value == null) {
-            oldest.setReferenced(false);
+    private void evictOrKeep(Entry oldest) {
+        Revision revision = log.find(oldest.rowId);
+        if (isUnflushed(oldest) || (oldest.referenced && revision != null && !revision.superseded())) {
+            oldest.referenced = false;
             clock.add(oldest);
-        } else {
-            bytes.addAndGet(-bytesOf(oldest));
-            oldest.evictValue();
+            return;
         }
+        bytes.addAndGet(-oldest.heapBytes);
+        oldest.value = null;
+        if (revision != null) {
+            revision.replaceCached(oldest, null);
+        }
+    }
+
+    private boolean isUnflushed(Entry entry) {
+        return RevisionLog.revisionOf(entry.rowId) > flushedRevision;
     }
 }

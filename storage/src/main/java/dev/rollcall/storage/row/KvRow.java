@@ -73,6 +73,11 @@ public record KvRow(
 
     /** Whether the checksum matches the columns. */
     public boolean isIntact() {
-        return crc == new KvRow(main, sub, key, createRevision, version, lease, tombstone, value).crc;
+        return crc == computedCrc();
+    }
+
+    /** The checksum of the columns as they are. */
+    public long computedCrc() {
+        return new KvRow(main, sub, key, createRevision, version, lease, tombstone, value).crc;
     }
 }

@@ -21,6 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteConnection;
+import org.sqlite.SQLiteOpenMode;
 
 /**
  * A connection to an SQLite file. The first statement begins a transaction, and {@link #commit} ends it. Reads must be
@@ -93,6 +94,8 @@ final class SqliteFile implements AutoCloseable {
         // By default the driver runs a SELECT after every INSERT.
         config.setGetGeneratedKeys(false);
         config.setBusyTimeout(5_000);
+        // The driver locks a connection itself. The mutex of SQLite would take a seventh of the time of a scan.
+        config.setOpenMode(SQLiteOpenMode.NOMUTEX);
         try {
             SqliteFile file = new SqliteFile(path, config.createConnection("jdbc:sqlite:" + path));
             try {

@@ -130,7 +130,7 @@ public final class SqliteState implements ValueLoader, AutoCloseable {
      * @param failed called on a fatal error, as {@link SqliteLog.Completions#failed}
      */
     public void start(Flushed flushed, Consumer<Throwable> failed) {
-        inFile = image().meta();
+        inFile = file.meta();
         queue.startAfter(inFile);
         this.failed = failed;
         flushedIndex = inFile.applied();

@@ -151,6 +151,11 @@ final class StateFile implements AutoCloseable {
         return StateFileImage.read(file);
     }
 
+    /** As in {@link #image}, without reading the leases. */
+    StateMeta meta() {
+        return StateFileImage.meta(file);
+    }
+
     /** Number of rows that all tables should have. */
     long expectedRows() {
         return rowChecksum.rows();

@@ -11,7 +11,12 @@ import dev.rollcall.storage.row.LeaseRow;
 import dev.rollcall.storage.row.StateMeta;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +26,9 @@ final class StateFileImage {
     static final String META_COLUMNS = "applied, term, revision, compact_scheduled, compact_finished, crc";
 
     private static final byte[] NO_BYTES = {};
+
+    private static final int BATCH_BYTES = 256 << 10;
+    private static final int ROW_OVERHEAD_BYTES = 100;
 
     private final SqliteFile file;
     private final StateMeta meta;
@@ -84,19 +92,54 @@ final class StateFileImage {
         }
     }
 
+    static StateMeta meta(SqliteFile file) {
+        return file.call("reading", () -> {
+            StateMeta meta = new StateFileImage(file).meta;
+            file.commit();
+            return meta;
+        });
+    }
+
     private void readKv(Consumer<KvRow> consumer) throws SQLException {
         RowCountChecksum seen = found.copy();
         try (ResultSet row = file.query("SELECT " + KV_COLUMNS + " FROM kv ORDER BY rev")) {
-            while (row.next()) {
-                KvRow whole = kvRow(file, row);
-                seen.addRevision(whole.rowId());
-                consumer.accept(whole);
-            }
+            readAhead(row, consumer.andThen(whole -> seen.addRevision(whole.rowId())));
         }
         file.commit();
         if (stored != null && !stored.matches(seen)) {
             throw file.damaged("it has " + seen.rows() + " readable rows, expected " + stored.rows());
         }
+    }
+
+    /** Reads the next rows on a second thread while the caller indexes the last ones. Both take about the same time. */
+    private void readAhead(ResultSet row, Consumer<KvRow> consumer) throws SQLException {
+        ExecutorService reader =
+                Executors.newSingleThreadExecutor(task -> Threads.daemon("rollcall-state-reader", task));
+        try {
+            List<KvRow> batch = readBatch(row);
+            while (!batch.isEmpty()) {
+                var next = CompletableFuture.supplyAsync(() -> file.call("reading", () -> readBatch(row)), reader);
+                try {
+                    batch.forEach(consumer);
+                } finally {
+                    batch = next.join(); // the result set must not be closed under the reader
+                }
+            }
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        } finally {
+            reader.shutdown();
+        }
+    }
+
+    private List<KvRow> readBatch(ResultSet row) throws SQLException {
+        List<KvRow> batch = new ArrayList<>();
+        for (long bytes = 0; bytes < BATCH_BYTES && row.next(); ) {
+            KvRow whole = kvRow(file, row);
+            batch.add(whole);
+            bytes += ROW_OVERHEAD_BYTES + whole.key().length + whole.value().length;
+        }
+        return batch;
     }
 
     /** Reads and verifies the current row, which has the {@link #KV_COLUMNS}. */

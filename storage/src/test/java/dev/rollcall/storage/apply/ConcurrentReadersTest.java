@@ -3,6 +3,7 @@ package dev.rollcall.storage.apply;
 import static dev.rollcall.storage.apply.TestMember.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.KeyValue;
@@ -26,23 +27,27 @@ import org.junit.jupiter.api.Test;
 
 /**
  * One writer with concurrent readers. Every transaction writes the same value to all keys, and some delete all keys. A
- * reader that sees two values or only some of the keys has seen an incomplete revision.
+ * reader that sees two values or only some of the keys has seen an incomplete revision. The keys then get new names, so
+ * that pages split and merge, and ids are used again.
  */
 class ConcurrentReadersTest {
-    private static final int KEYS = 20;
-    private static final int ROUNDS = 1000;
+    private static final int KEYS = 300;
+    private static final int ROUNDS = 400;
     private static final RangeRequest ALL =
             RangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l")).build();
 
-    private final TestMember member = new TestMember(new StateLimits(2048, 8192), 1 << KvRow.SUB_BITS);
+    private final TestMember member = new TestMember(new StateLimits(2048, 256 << 10), 1 << KvRow.SUB_BITS);
     private final AtomicBoolean done = new AtomicBoolean();
 
     @Test
     void readersSeeOnlyCompleteRevisions() throws Exception {
-        ExecutorService readers = Executors.newFixedThreadPool(3);
+        ExecutorService readers = Executors.newFixedThreadPool(4);
         try {
-            List<Future<Long>> results =
-                    List.of(readers.submit(reader(0)), readers.submit(reader(5)), readers.submit(this::watch));
+            List<Future<Long>> results = List.of(
+                    readers.submit(reader(0)),
+                    readers.submit(reader(5)),
+                    readers.submit(this::watch),
+                    readers.submit(reader(25)));
             write();
             done.set(true);
             for (Future<Long> result : results) {
@@ -64,7 +69,7 @@ class ConcurrentReadersTest {
                 for (int key = 0; key < KEYS; key++) {
                     txn.addSuccess(RequestOp.newBuilder()
                             .setRequestPut(PutRequest.newBuilder()
-                                    .setKey(bytes("k" + key))
+                                    .setKey(key(round, key))
                                     .setValue(bytes("round " + round))));
                 }
                 member.txn(txn);
@@ -72,11 +77,15 @@ class ConcurrentReadersTest {
             if (round % 50 == 49) {
                 member.compact(member.state().kv().revision() - 20);
             }
-            member.state().compactStep(100);
+            member.state().compactStep(2_000);
             if (round % 3 == 0) {
                 member.flush();
             }
         }
+    }
+
+    private static ByteString key(long round, int number) {
+        return bytes("k" + (1_000 + number) + "/" + round / 5);
     }
 
     /** Reads {@code back} revisions before the newest. */
@@ -87,8 +96,11 @@ class ConcurrentReadersTest {
             while (!done.get()) {
                 long revision = back == 0 ? 0 : Math.max(1, kv.revision() - back);
                 try {
+                    RangeRequest.Builder range = ALL.toBuilder()
+                            .setRevision(revision)
+                            .setSortTarget(reads % 3 == 0 ? RangeRequest.SortTarget.MOD : RangeRequest.SortTarget.KEY);
                     check(
-                            kv.range(ALL.toBuilder().setRevision(revision).build(), ResponseSizeCheck.UNBOUNDED),
+                            reads % 2 == 0 ? kv.range(range.build(), ResponseSizeCheck.UNBOUNDED) : inTxn(kv, range),
                             revision);
                 } catch (EtcdException e) {
                     assertEquals(EtcdError.COMPACTED.text(), e.text());
@@ -97,6 +109,14 @@ class ConcurrentReadersTest {
             }
             return reads;
         };
+    }
+
+    private static RangeResult inTxn(KvStore kv, RangeRequest.Builder range) {
+        TxnRequest.Builder txn =
+                TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(range));
+        var result = kv.readTxn(txn.build(), ResponseSizeCheck.UNBOUNDED);
+        return new RangeResult(
+                result.revision(), result.body().getResponsesBuilder(0).getResponseRangeBuilder());
     }
 
     private static void check(RangeResult result, long revision) {
@@ -132,6 +152,9 @@ class ConcurrentReadersTest {
             for (RevisionEvents revision : events) {
                 assertEquals(next, revision.revision());
                 assertEquals(KEYS, revision.events().size());
+                for (int i = 0; i < KEYS; i++) {
+                    assertEquals(key(next - 2, i), revision.event(i).getKv().getKey());
+                }
                 next++;
             }
         }

@@ -14,6 +14,9 @@ public final class StateHash {
         return List.of(
                         state.kv().hashKv(0),
                         state.leases().rows(),
+                        state.leases().ids().stream()
+                                .map(state.leases()::digest)
+                                .toList(),
                         state.alarms().rows(),
                         state.members().rows(),
                         state.members().removed(),

@@ -49,8 +49,8 @@ class LessorTest {
         grant(2_000, 2);
         lessor.becomeLeader(5);
         assertEquals(List.of(2_000L), ticks(30 * SECOND), "only the lease without instances");
-        table.remove(2_000);
         lessor.revoked(2_000);
+        table.remove(2_000);
         lessor.expiryDone();
 
         for (long id = 1; id <= 1_000; id++) {
@@ -153,8 +153,8 @@ class LessorTest {
         lessor.expiryDone();
         assertEquals(List.of(), ticks(Lessor.RETRY_TICKS - 1));
         assertEquals(List.of(1L), ticks(1));
-        table.remove(1);
         lessor.revoked(1);
+        table.remove(1);
         lessor.expiryDone();
         assertEquals(List.of(), ticks(10 * SECOND));
         assertEquals(Lessor.UNKNOWN, lessor.renew(1));
@@ -165,8 +165,8 @@ class LessorTest {
         grant(1, 1);
         lessor.becomeLeader(5);
         ticks(SECOND + 1);
-        table.remove(1);
         lessor.revoked(1);
+        table.remove(1);
         grant(1, 3);
         lessor.expiryDone();
         assertEquals(OptionalLong.of(3L * SECOND + 1), lessor.remainingTicks(1));
@@ -261,6 +261,20 @@ class LessorTest {
         assertEquals(leases, expired + lessor.tick().size());
     }
 
+    @Test
+    void startsManyTimersInStepsThatCountFromTheElection() {
+        long last = 5L * Lessor.TIMERS_PER_TICK;
+        LongStream.rangeClosed(1, last).forEach(id -> grant(id, id > last - 3 ? 2 : 60));
+        lessor.becomeLeader(5);
+        assertEquals(0, table.existing(last).deadline);
+        ticks(1);
+        assertEquals(2, lessor.renew(last - 1));
+        lessor.revoked(last - 2);
+        table.remove(last - 2);
+        assertEquals(List.of(), ticks(2 * SECOND - 1));
+        assertEquals(List.of(last), ticks(1));
+    }
+
     private void grant(long id, long ttlSeconds) {
         LeaseRow row = new LeaseRow(id, ttlSeconds, id);
         table.grant(row);
@@ -277,8 +291,8 @@ class LessorTest {
     private void applied(long upTo) {
         for (long id = 1; id <= upTo; id++) {
             if (table.contains(id)) {
-                table.remove(id);
                 lessor.revoked(id);
+                table.remove(id);
             }
         }
         lessor.expiryDone();

@@ -1,23 +1,28 @@
 package dev.rollcall.storage.mvcc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Iterator;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
+import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the key index with a sorted map, and reads it concurrently. */
 class KeyIndexTest {
@@ -26,149 +31,118 @@ class KeyIndexTest {
         for (long seed = 1; seed <= 20; seed++) {
             RandomGenerator random = new SplittableRandom(seed);
             KeyIndex index = new KeyIndex();
-            NavigableMap<byte[], KeyHistory> model = new TreeMap<>(Arrays::compareUnsigned);
+            NavigableMap<String, Long> model = new TreeMap<>();
             int keys = 1 << random.nextInt(4, 13);
-            for (int step = 0; step < 20_000; step++) {
-                byte[] key = key(random, keys);
-                if (random.nextInt(100) < (step / 4_000 % 2 == 0 ? 70 : 40)) {
-                    KeyHistory history = index.getOrAdd(key);
-                    KeyHistory before = model.putIfAbsent(key, history);
-                    assertSame(before == null ? history : before, history, "seed " + seed);
+            // With the longest prefix, some keys of a page are packed and others are not.
+            String prefix = "é".repeat(new int[] {0, 10, KeyPage.MAX_PACKED_BYTES / 2 - 2}[(int) seed % 3]) + "/";
+            for (long step = 1; step <= 20_000; step++) {
+                String key = prefix + random.nextInt(keys);
+                if (random.nextInt(100) < (step / 5_000 % 2 == 0 ? 80 : 5)) {
+                    IndexedKey found = index.getOrAdd(bytes(key));
+                    assertEquals(model.getOrDefault(key, 0L), found.newestRow(), "seed " + seed);
+                    found.setNewest(step, random.nextBoolean());
+                    model.put(key, step);
+                } else if (model.remove(key) != null) {
+                    index.remove(bytes(key));
                 } else {
-                    KeyHistory removed = model.remove(key);
-                    assertSame(removed, index.get(key), "seed " + seed);
-                    if (removed != null) {
-                        index.remove(removed);
-                    }
+                    assertNull(index.get(bytes(key)), "seed " + seed);
                 }
-                if (step % 100 == 0) {
-                    compare(random, index, model, keys);
+                if (step % 200 == 0) {
+                    String to = prefix + random.nextInt(keys);
+                    assertKeys(key.compareTo(to) < 0 ? model.subMap(key, to) : Map.of(), index, key, to);
+                    assertKeys(model.tailMap(key), index, key, "\0");
+                    assertKeys(model.subMap(key, true, key, true), index, key, "");
                 }
             }
-            assertEquals(List.copyOf(model.values()), list(index.all()), "seed " + seed);
+            assertKeys(model, index, "", "\0");
         }
     }
 
-    private static void compare(
-            RandomGenerator random, KeyIndex index, NavigableMap<byte[], KeyHistory> model, int keys) {
-        byte[] from = key(random, keys);
-        byte[] to = key(random, keys);
-        List<KeyHistory> expected = Arrays.compareUnsigned(from, to) >= 0
-                ? List.of()
-                : List.copyOf(model.subMap(from, true, to, false).values());
-        assertEquals(expected, list(index.in(range(from, to))));
-        assertEquals(List.copyOf(model.tailMap(from, true).values()), list(index.in(range(from, new byte[] {0}))));
-        KeyHistory only = model.get(from);
-        assertEquals(only == null ? List.of() : List.of(only), list(index.in(range(from, new byte[0]))));
+    private static void assertKeys(Map<String, Long> expected, KeyIndex index, String from, String to) {
+        List<Map.Entry<String, Long>> found = new ArrayList<>();
+        for (IndexedKey key : index.in(KeyInterval.of(ByteString.copyFromUtf8(from), ByteString.copyFromUtf8(to)))) {
+            found.add(Map.entry(new String(key.bytes(), UTF_8), key.newestRow()));
+            assertEquals(key, index.ids.find(key.id()));
+        }
+        assertEquals(List.copyOf(expected.entrySet()), found);
     }
 
-    /** Keys added in ascending order leave full blocks. */
-    @Test
-    void findsKeysAddedInOrder() {
+    @ParameterizedTest
+    @ValueSource(ints = {1, -1, 7_919})
+    void fillsAndMergesPagesInAnyOrder(int stride) {
+        int keys = 50_000;
         KeyIndex index = new KeyIndex();
-        for (int i = 0; i < 100_000; i++) {
-            index.getOrAdd(String.format("%08d", i).getBytes(UTF_8));
+        for (int i = 0; i < keys; i++) {
+            index.getOrAdd(bytes(Math.floorMod(i * stride, keys)));
         }
+        assertTrue(pages(index) < keys / (stride == 1 ? 160 : 90));
+        for (int i = 0; i < keys; i++) {
+            if (i % 100 != 0) {
+                index.remove(bytes(Math.floorMod(i * stride, keys)));
+            }
+        }
+        assertTrue(pages(index) < 10);
         int next = 0;
-        for (KeyHistory history : index.all()) {
-            assertEquals(next++, Integer.parseInt(new String(history.key, UTF_8)));
-            assertSame(history, index.get(history.key));
+        for (IndexedKey key : index.all()) {
+            assertArrayEquals(bytes(next), key.bytes());
+            index.remove(key.bytes());
+            next += 100;
         }
-        assertEquals(100_000, next);
-        assertNull(index.get(new byte[] {1}));
+        assertEquals(keys, next);
+        assertEquals(0, index.ids.unusedBytes());
     }
 
-    /** More colliding keys than a lookup probes: the others are found in the sorted index. */
+    private static long pages(KeyIndex index) {
+        return StreamSupport.stream(index.all().spliterator(), false)
+                .map(IndexedKey::page)
+                .distinct()
+                .count();
+    }
+
+    /** While pages grow, split and merge, a reader sees each lasting key once and in order, and finds it by name and by id. */
     @Test
-    void findsCollidingKeys() {
+    void readersSeeEveryUnchangedKey() {
         KeyIndex index = new KeyIndex();
-        List<byte[]> colliding = new ArrayList<>();
-        for (long i = 0; colliding.size() < 3 * KeyHashTable.PROBES; i++) {
-            byte[] key = Long.toString(i).getBytes(UTF_8);
-            if ((KeyHashTable.hash(key) & 0xFFF) == 7) {
-                colliding.add(key);
+        List<byte[]> passing = new ArrayList<>();
+        for (int i = 0; i < 4_000; i++) {
+            if (i % 20 == 0) {
+                index.getOrAdd(bytes(i)).setNewest(1, false);
+            } else {
+                passing.add(bytes(i));
             }
         }
-        for (byte[] key : colliding) {
-            index.getOrAdd(key);
-        }
-        for (byte[] key : colliding) {
-            KeyHistory history = index.get(key);
-            assertTrue(history != null && Arrays.equals(history.key, key));
-        }
-        for (byte[] key : colliding) {
-            index.remove(index.getOrAdd(key));
-            assertNull(index.get(key));
-        }
-    }
-
-    /**
-     * While other keys are added and removed, readers see all permanent keys exactly once, in order, and find them by
-     * name.
-     */
-    @Test
-    void readersSeeEveryUnchangedKey() throws Exception {
-        KeyIndex index = new KeyIndex();
-        List<byte[]> permanent = new ArrayList<>();
-        for (int i = 0; i < 2_000; i += 2) {
-            permanent.add(bytes(i));
-            index.getOrAdd(bytes(i));
-        }
-        AtomicReference<Throwable> failure = new AtomicReference<>();
-        CountDownLatch rounds = new CountDownLatch(200);
-        Thread reader = new Thread(() -> {
-            try {
-                while (rounds.getCount() > 0) {
-                    Iterator<byte[]> expected = permanent.iterator();
-                    byte[] last = new byte[0];
-                    byte[] wanted = expected.next();
-                    for (KeyHistory history : index.all()) {
-                        assertTrue(Arrays.compareUnsigned(last, history.key) < 0, "out of order");
-                        last = history.key;
-                        if (Arrays.equals(wanted, last)) {
-                            wanted = expected.hasNext() ? expected.next() : new byte[0];
-                        }
+        AtomicInteger rounds = new AtomicInteger();
+        CompletableFuture<Void> reader = CompletableFuture.runAsync(() -> {
+            for (int read = 0; read < 200 || rounds.get() < 30; read++) {
+                int next = 0;
+                for (IndexedKey key : index.all()) {
+                    if (key.newestRow() != 0) {
+                        assertArrayEquals(bytes(next), key.bytes());
+                        assertEquals(
+                                key.id(),
+                                Objects.requireNonNull(index.get(bytes(next))).id());
+                        assertArrayEquals(
+                                bytes(next),
+                                Objects.requireNonNull(index.ids.find(key.id())).bytes());
+                        next += 20;
                     }
-                    assertEquals(0, wanted.length, "a permanent key is missing from the iteration");
-                    for (byte[] key : permanent) {
-                        assertTrue(index.get(key) != null, "a permanent key was not found");
-                    }
-                    rounds.countDown();
                 }
-            } catch (Throwable e) {
-                failure.set(e);
+                assertEquals(4_000, next);
             }
         });
-        reader.start();
-        SplittableRandom random = new SplittableRandom(11);
-        while (rounds.getCount() > 0 && failure.get() == null) {
-            byte[] key = bytes(random.nextInt(1_000) * 2 + 1);
-            KeyHistory existing = index.get(key);
-            if (existing == null) {
-                index.getOrAdd(key);
-            } else {
-                index.remove(existing);
-            }
+        while (!reader.isDone()) {
+            passing.forEach(index::getOrAdd);
+            Collections.shuffle(passing, new Random(rounds.incrementAndGet()));
+            passing.forEach(index::remove);
         }
         reader.join();
-        assertNull(failure.get());
     }
 
     private static byte[] bytes(int number) {
         return new byte[] {(byte) (number >>> 8), (byte) number};
     }
 
-    private static byte[] key(RandomGenerator random, int keys) {
-        return Integer.toString(random.nextInt(keys)).getBytes(UTF_8);
-    }
-
-    private static KeyInterval range(byte[] from, byte[] to) {
-        return KeyInterval.of(ByteString.copyFrom(from), ByteString.copyFrom(to));
-    }
-
-    private static List<KeyHistory> list(Iterable<KeyHistory> histories) {
-        List<KeyHistory> all = new ArrayList<>();
-        histories.forEach(all::add);
-        return all;
+    private static byte[] bytes(String text) {
+        return text.getBytes(UTF_8);
     }
 }
