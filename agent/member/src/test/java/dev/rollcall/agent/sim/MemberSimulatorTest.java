@@ -26,6 +26,7 @@ class MemberSimulatorTest {
     @Test
     void pinnedSeeds() {
         LongStream.rangeClosed(1, 30).forEach(this::run);
+        run(7_002_245); // a read waits behind a round of ReadIndex that gets no response
 
         assertEquals(
                 List.of(),

@@ -8,6 +8,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -179,7 +180,7 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
     @Override
     public void onTimer(long nowNanos) {
         periodic.release(queued);
-        pendingCount.addAndGet(-failOverdue(inRound, nowNanos));
+        pendingCount.addAndGet(-failOverdue(inRound, nowNanos) - failOverdue(queued, nowNanos));
         forgetApplied();
         unapplied.forEach(confirmed -> failOverdue(confirmed.reads(), nowNanos));
         unapplied.removeIf(confirmed -> confirmed.reads().isEmpty());
@@ -192,18 +193,18 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
         }
     }
 
-    /** Removes them from the list, and returns their number. */
-    private int failOverdue(List<Pending> reads, long nowNanos) {
-        int before = reads.size();
+    /** Removes them and returns their number. Other threads may add to the queue meanwhile. */
+    private int failOverdue(Collection<Pending> reads, long nowNanos) {
+        long before = timedOut.sum();
         reads.removeIf(read -> {
             boolean overdue = read.deadlineNanos() - nowNanos <= 0;
             if (overdue) {
+                timedOut.increment();
                 read.failed().run();
             }
             return overdue;
         });
-        timedOut.add((long) before - reads.size());
-        return before - reads.size();
+        return (int) (timedOut.sum() - before);
     }
 
     private void retry() {
