@@ -9,6 +9,9 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
+import io.vertx.core.buffer.Buffer;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -25,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class InstanceTracker {
 
-    private final Map<String, Known> instances = new HashMap<>();
+    private final Map<String, Packed> instances = new HashMap<>();
     private final int maxInstances;
     /** Whether instances were left out, so that an unknown key need not be new, and a missing one need not be gone. */
     private boolean incomplete;
@@ -92,6 +95,64 @@ final class InstanceTracker {
         }
     }
 
+    /** A {@link Known} in one array. The pause of a full collection grows with the number of objects, and its texts would be many. */
+    private static final class Packed {
+        private final long revision;
+        private final byte[] fields;
+
+        Packed(Known known) {
+            InstanceChange state = known.state;
+            revision = state.revision();
+            Buffer out = Buffer.buffer(256);
+            List.of(
+                            state.service(),
+                            state.instance(),
+                            state.address(),
+                            state.status().name(),
+                            state.agent(),
+                            state.reason(),
+                            state.user(),
+                            state.name(),
+                            state.registeredId())
+                    .forEach(text -> append(out, text));
+            out.appendLong(known.createRevision)
+                    .appendLong(known.lease)
+                    .appendLong(known.epoch)
+                    .appendInt(known.definition);
+            append(out, known.drainUser);
+            append(out, known.overrideReason);
+            fields = out.getBytes();
+        }
+
+        Known unpack() {
+            ByteBuffer in = ByteBuffer.wrap(fields);
+            InstanceChange state = new InstanceChange(
+                    revision,
+                    text(in),
+                    text(in),
+                    text(in),
+                    EventType.REGISTERED,
+                    Status.valueOf(text(in)),
+                    text(in),
+                    text(in),
+                    text(in),
+                    text(in),
+                    text(in));
+            return new Known(state, in.getLong(), in.getLong(), in.getLong(), in.getInt(), text(in), text(in));
+        }
+
+        private static void append(Buffer out, String text) {
+            byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+            out.appendInt(bytes.length).appendBytes(bytes);
+        }
+
+        private static String text(ByteBuffer in) {
+            byte[] bytes = new byte[in.getInt()];
+            in.get(bytes);
+            return new String(bytes, StandardCharsets.UTF_8);
+        }
+    }
+
     /**
      * A change, and for {@link EventType#EXPIRED} the lease of the deleted record, 0 if it is unknown.
      *
@@ -114,7 +175,7 @@ final class InstanceTracker {
         services.add(pair);
         Instance instance = decode(pair);
         if (instance != null && hasRoomFor(pair)) {
-            instances.put(pair.key(), Known.of(pair, instance));
+            instances.put(pair.key(), new Packed(Known.of(pair, instance)));
         }
     }
 
@@ -133,15 +194,17 @@ final class InstanceTracker {
             return observed(ofService, 0);
         }
         if (change.deleted()) {
-            Known removed = instances.remove(pair.key());
+            Known removed = unpack(instances.remove(pair.key()));
             return removed == null ? unknown(pair) : observed(removed.removal(pair.modRevision()), removed.lease());
         }
         Instance instance = decode(pair);
         if (instance == null) {
             return null;
         }
-        Known now = Known.of(pair, instance);
-        Known before = hasRoomFor(pair) ? instances.put(pair.key(), now) : null;
+        Packed packed = new Packed(Known.of(pair, instance));
+        // Packing replaces half of a surrogate pair, so both sides of the comparison pass through it.
+        Known now = packed.unpack();
+        Known before = hasRoomFor(pair) ? unpack(instances.put(pair.key(), packed)) : null;
         if (before == null) {
             boolean isNew = !incomplete || pair.createRevision() == pair.modRevision();
             return isNew ? observed(now.state(), 0) : unknown(pair);
@@ -149,6 +212,10 @@ final class InstanceTracker {
         InstanceChange event = compare(before, now, "new zone, weight, tags or metadata");
         String reread = before.definition() == now.definition() ? null : pair.key();
         return event == null ? null : new Observed(event, 0, size(), reread);
+    }
+
+    private static @Nullable Known unpack(@Nullable Packed packed) {
+        return packed == null ? null : packed.unpack();
     }
 
     private @Nullable Observed unknown(Pair pair) {
@@ -213,7 +280,7 @@ final class InstanceTracker {
         return position.revision() > 0
                 && position.partial() == 0
                 && position.instances() == size()
-                && instances.values().stream().allMatch(known -> known.state().revision() <= position.revision());
+                && instances.values().stream().allMatch(known -> known.revision <= position.revision());
     }
 
     /**
@@ -225,8 +292,8 @@ final class InstanceTracker {
      */
     List<InstanceChange> changesSince(Position position, long revision, Map<String, InstanceChange> recorded) {
         List<InstanceChange> changes = new ArrayList<>();
-        for (Map.Entry<String, Known> entry : instances.entrySet()) {
-            Known now = entry.getValue();
+        for (Map.Entry<String, Packed> entry : instances.entrySet()) {
+            Known now = entry.getValue().unpack();
             InstanceChange state = now.state();
             InstanceChange last = recorded.get(entry.getKey());
             if (state.revision() <= position.revision() || (last != null && last.revision() >= state.revision())) {

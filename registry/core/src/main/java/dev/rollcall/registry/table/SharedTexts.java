@@ -26,6 +26,7 @@ final class SharedTexts {
     private static final int SERVICE_BYTES = 360;
 
     private final Map<String, Use> uses = new HashMap<>();
+    private final SharedParts parts = new SharedParts();
     private long bytes;
 
     private static final class Use {
@@ -61,25 +62,25 @@ final class SharedTexts {
                         check.status(),
                         held.apply(check.output())))
                 .toList();
-        String agentAddress =
-                details.agentAddress().equals(instance.address()) ? instance.address() : details.agentAddress();
-        return Instance.builder(held.apply(instance.service()), instance.id(), instance.agent())
-                .address(instance.address(), instance.port())
+        String address = parts.share(instance.address());
+        String agentAddress = details.agentAddress().equals(address) ? address : details.agentAddress();
+        return Instance.builder(held.apply(instance.service()), instance.id(), parts.share(instance.agent()))
+                .address(address, instance.port())
                 .status(instance.status())
                 .zone(held.apply(instance.zone()))
-                .tags(instance.tags().stream().map(held).toList())
-                .meta(meta)
+                .tags(parts.share(instance.tags().stream().map(held).toList()))
+                .meta(parts.share(meta))
                 .weight(instance.weight())
                 .ttlSeconds(instance.ttlSeconds())
-                .details(new InstanceDetails(
+                .details(parts.share(new InstanceDetails(
                         details.reason(),
-                        checks,
-                        details.attributes().mapTexts(held),
+                        parts.share(checks),
+                        parts.share(details.attributes().mapTexts(held)),
                         agentAddress,
                         details.users(),
                         details.override(),
                         details.origin(),
-                        held.apply(details.node())))
+                        held.apply(details.node()))))
                 .build();
     }
 
@@ -95,6 +96,7 @@ final class SharedTexts {
 
     /** Holds the texts of a result of {@link #share}. */
     void add(Instance instance) {
+        parts.add(instance);
         for (String text : texts(instance)) {
             bytes += uses.computeIfAbsent(text, Use::new).count++ == 0 ? bytesOf(text) : 0;
         }
@@ -102,6 +104,7 @@ final class SharedTexts {
     }
 
     void remove(Instance instance) {
+        parts.remove(instance);
         bytes -= --serviceOf(instance).instances == 0 ? SERVICE_BYTES : 0;
         for (String text : texts(instance)) {
             if (uses.computeIfPresent(text, (same, use) -> --use.count == 0 ? null : use) == null) {

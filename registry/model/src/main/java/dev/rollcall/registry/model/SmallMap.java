@@ -1,12 +1,12 @@
 package dev.rollcall.registry.model;
 
+import java.util.AbstractList;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,10 +63,17 @@ final class SmallMap<V> extends AbstractMap<String, V> {
 
             @Override
             public Iterator<Entry<String, V>> iterator() {
-                return IntStream.range(0, size())
-                        .<Entry<String, V>>mapToObj(
-                                i -> new SimpleImmutableEntry<>((String) slots[2 * i], (V) slots[2 * i + 1]))
-                        .iterator();
+                return new AbstractList<Entry<String, V>>() {
+                    @Override
+                    public Entry<String, V> get(int i) {
+                        return new SimpleImmutableEntry<>((String) slots[2 * i], (V) slots[2 * i + 1]);
+                    }
+
+                    @Override
+                    public int size() {
+                        return slots.length / 2;
+                    }
+                }.iterator();
             }
         };
     }
