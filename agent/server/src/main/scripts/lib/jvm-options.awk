@@ -92,8 +92,7 @@ END {
     # Lists that wait for slow clients, and caches of queries, are given up only when the heap is full.
     add("SoftRefLRUPolicyMSPerMB=60000")
     # The smallest agents have no room for C2, its profiles and its code, which take 20 MiB under a varied load.
-    # Nor has a small voter without an archive, whose classes take as much.
-    if ((voter ? mib < 144 && archived != "yes" : mib < 112) && names !~ /Tiered/) add("TieredStopAtLevel=1")
+    if (mib < (voter ? 144 : 112) && names !~ /Tiered/) add("TieredStopAtLevel=1")
     # The memory of C2 grows with the size of a compilation.
     if (small || sync) add("MaxNodeLimit=10000 NodeLimitFudgeFactor=500")
     if (small && names !~ /Code(Cache|Heap)/) add("ReservedCodeCacheSize=32m")
