@@ -8,6 +8,7 @@ import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.Get;
+import dev.rollcall.registry.port.KeyValue.LeaseState;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
@@ -21,7 +22,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the two store keys of one instance: a {@link KeyMirror} and the results of this agent's
+ * Tracks the two store keys of one instance: a {@link KeyMirror} or the {@link LeaseWatches}, and the results of this agent's
  * transactions update them. After {@link #follow} it also tracks the keys of the previous id until {@link #forgetPreviousKeys}.
  * Confined to its loop.
  */
@@ -38,11 +39,17 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
     private boolean closed;
     private @Nullable KeyMirror<Change> mirror;
 
+    /** The lease whose watch replaces the mirror; 0 for none. */
+    private long watchedBy;
+
     /** A key with its value at a revision. */
     static final class TrackedKey {
         private final String key;
         private long asOfRevision;
         private @Nullable Pair pair;
+
+        /** The last change that the watch of a lease has delivered since a list began. It may be newer than the list. */
+        private @Nullable Change duringList;
 
         private TrackedKey(String key) {
             this.key = key;
@@ -79,6 +86,16 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
             if (revision > asOfRevision) {
                 set(revision, value == null ? null : new Pair(key, value, revision, revision, lease));
             }
+        }
+
+        /** Returns false if the change is of another key, or known. */
+        private boolean apply(Change change) {
+            Pair changed = change.pair();
+            boolean isNew = changed.key().equals(key) && changed.modRevision() > asOfRevision;
+            if (isNew) {
+                set(changed.modRevision(), change.deleted() ? null : changed);
+            }
+            return isNew;
         }
 
         private void set(long revision, @Nullable Pair newPair) {
@@ -124,6 +141,14 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
                 .allMatch(tracked -> tracked.isAttachedTo(lease) == attached.contains(tracked.key));
     }
 
+    /** See {@link SharedLease.Holder#digest}. */
+    long digest(long lease) {
+        return trackedKeys().stream()
+                .filter(tracked -> tracked.isAttachedTo(lease))
+                .mapToLong(tracked -> LeaseState.digestOf(tracked.revision()))
+                .sum();
+    }
+
     /** Whether the store has no record of this instance, neither under the current nor a previous id. */
     boolean recordDeleted() {
         return instance.pair == null && previousKeys.stream().allMatch(trackedKey -> trackedKey.pair == null);
@@ -139,7 +164,8 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
             return false;
         }
         String endpointKey = InstanceRecord.endpointKey(service, id);
-        boolean started = mirror != null || assumed;
+        boolean started = mirror != null || watchedBy != 0 || assumed;
+        shared.leases().watches.unsubscribe(this);
         if (started) {
             previousKeys.addAll(List.of(instance, endpoint));
             previousKeys.removeIf(
@@ -172,11 +198,12 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
     void assumeAbsent() {
         loaded = true;
         assumed = true;
+        shared.leases().watches.subscribe(this);
     }
 
-    /** Watches the keys, if a transaction at this revision has just replaced the assumption. */
+    /** Chooses how the keys are watched after a transaction at this revision, which has written or read them. */
     void confirm(long revision) {
-        if (assumed && !closed) {
+        if (!closed && !useLeaseWatch(revision) && (assumed || watchedBy != 0)) {
             KeyMirror<Change> created = newMirror();
             shared.watchStarts().add(() -> {
                 if (created == mirror && !closed) {
@@ -186,26 +213,56 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
         }
     }
 
+    /** Returns false if the keys, which are known as of this revision, need a mirror. */
+    private boolean useLeaseWatch(long revision) {
+        long lease = commonLease();
+        if (!loaded || !shared.leases().watches.covers(this, lease, revision)) {
+            return false;
+        }
+        stopWatching();
+        watchedBy = lease;
+        return true;
+    }
+
+    /** Returns the lease of the record, or 0 if an existing key has another one. */
+    private long commonLease() {
+        long lease = instance.pair == null ? 0 : instance.pair.lease();
+        return previousKeys.isEmpty() && (endpoint.pair == null || endpoint.isAttachedTo(lease)) ? lease : 0;
+    }
+
+    void refreshIfWatchedBy(long lease) {
+        if (watchedBy == lease) {
+            refresh();
+        }
+    }
+
     void close() {
         closed = true;
+        shared.leases().watches.unsubscribe(this);
+        stopWatching();
+    }
+
+    private void stopWatching() {
         if (mirror != null) {
             mirror.close();
         }
+        mirror = null;
+        watchedBy = 0;
+        assumed = false;
+        trackedKeys().forEach(tracked -> tracked.duringList = null);
     }
 
     /** Reads all keys immediately, and watches them. */
     void refresh() {
         if (!closed) {
             loaded &= !assumed;
+            shared.leases().watches.subscribe(this);
             newMirror().start();
         }
     }
 
     private KeyMirror<Change> newMirror() {
-        if (mirror != null) {
-            mirror.close();
-        }
-        assumed = false;
+        stopWatching();
         StoreSource source = StoreSource.ofKeys(shared.store(), names());
         // The audit of a lease finds the changes that the watch has missed.
         mirror = (shared.origin() == InstanceOrigin.AGENT
@@ -219,21 +276,31 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
     public void changed(long revision, List<Change> changes) {
         boolean changed = false;
         for (Change change : changes) {
-            Pair pair = change.pair();
             for (TrackedKey trackedKey : trackedKeys()) {
-                if (pair.key().equals(trackedKey.key) && pair.modRevision() > trackedKey.asOfRevision) {
-                    trackedKey.set(pair.modRevision(), change.deleted() ? null : pair);
-                    changed = true;
-                }
+                changed |= trackedKey.apply(change);
             }
+        }
+        if (watchedBy != 0 && watchedBy != commonLease()) {
+            refresh();
         }
         if (changed) {
             reconciler.reconcile();
         }
     }
 
+    /** Receives changes of the two current keys from the watch of any lease. */
+    void changedOnLease(long revision, List<Change> changes) {
+        if (mirror != null) {
+            changes.forEach(
+                    change -> (change.pair().key().equals(instance.key) ? instance : endpoint).duringList = change);
+        }
+        changed(revision, changes);
+    }
+
     @Override
     public void failed(Throwable cause) {
+        // The next list may come from a restored store.
+        trackedKeys().forEach(tracked -> tracked.duringList = null);
         if (!loaded) {
             reconciler.noteRefusal(cause);
         }
@@ -267,10 +334,17 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
     /** Applied even if the revision is lower than before: then the store has been restored. */
     private void listed(long revision, List<Change> found) {
         setAll(revision, found.stream().map(Change::pair).toList());
+        for (TrackedKey tracked : trackedKeys()) {
+            if (tracked.duringList != null) {
+                tracked.apply(tracked.duringList);
+                tracked.duringList = null;
+            }
+        }
         if (loaded) {
             reconciler.listedAgain();
         }
         loaded = true;
+        useLeaseWatch(revision);
         reconciler.reconcile();
     }
 

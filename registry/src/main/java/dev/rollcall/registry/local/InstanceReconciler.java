@@ -646,6 +646,11 @@ final class InstanceReconciler implements SharedLease.Holder {
     }
 
     @Override
+    public long digest(long lease) {
+        return keys.digest(lease);
+    }
+
+    @Override
     public void leaseLost() {
         loggedStatus = null;
         state = RegistrationState.WAITING;

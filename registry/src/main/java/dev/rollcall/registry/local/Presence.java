@@ -5,6 +5,7 @@ import dev.rollcall.registry.agents.AgentRecord;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.port.KeyValue.Delete;
+import dev.rollcall.registry.port.KeyValue.LeaseState;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValueException;
@@ -51,6 +52,7 @@ public final class Presence {
     /** The value and the lease of the last write; empty if the store may have others. */
     private String written = "";
 
+    private long writtenRevision;
     private long notBeforeNanos;
     private boolean started;
     private boolean stopped;
@@ -189,6 +191,7 @@ public final class Presence {
                 })
                 .map(result -> {
                     written = value + id;
+                    writtenRevision = result.revision();
                     denied = false;
                     backoff.reset();
                     waitFor(MIN_INTERVAL_MS);
@@ -238,6 +241,11 @@ public final class Presence {
             if (!attached.containsAll(keys())) {
                 leaseLost();
             }
+        }
+
+        @Override
+        public long digest(long id) {
+            return written.isEmpty() ? 0 : LeaseState.digestOf(writtenRevision);
         }
 
         @Override

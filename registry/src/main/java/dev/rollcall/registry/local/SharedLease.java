@@ -40,6 +40,11 @@ final class SharedLease {
     private long auditNanos;
     private long revocableNanos;
 
+    /** The id of the last grant, which stays when the lease is lost. */
+    private long grantedId;
+
+    private boolean storeMayDiffer;
+
     /** An instance or the agent itself, with keys on the lease. */
     interface Holder {
         /** Returns the keys that may be attached to the lease. */
@@ -48,11 +53,15 @@ final class SharedLease {
         /** Reads the keys again, unless exactly those that it knows to be attached to this lease are among these. */
         void compare(long lease, Set<String> attached);
 
+        /** Returns the part of {@link KeyValue.LeaseState#digest} of the keys that it knows to be attached to this lease. */
+        long digest(long lease);
+
         void leaseLost();
     }
 
     /** The leases of one agent. */
     static final class Pool {
+        final LeaseWatches watches;
         private final EventLoopExecutor loop;
         private final KeyValue store;
         private final Map<Integer, SharedLease> byTtl = new HashMap<>();
@@ -62,6 +71,7 @@ final class SharedLease {
         Pool(EventLoopExecutor loop, KeyValue store) {
             this.loop = loop;
             this.store = store;
+            this.watches = new LeaseWatches(loop, store);
         }
 
         /** Returns the lease that all keys move to while the agent stops with a {@link Handover}; otherwise 0. */
@@ -114,12 +124,18 @@ final class SharedLease {
         return lease.remainingSeconds();
     }
 
+    /** See {@link Holder#digest}. */
+    long digest() {
+        return holders.stream().mapToLong(holder -> holder.digest(lease.id())).sum();
+    }
+
     /** Requests the lease, unless another holder has done so. */
     Future<Void> grant() {
         if (granted.isComplete()) {
             granted = lease.grant(ttlSeconds).compose(ignored -> {
                 auditWithin(AUDIT_INTERVAL_MS);
-                return holders.isEmpty() ? lease.revoke() : Future.succeededFuture();
+                grantedId = lease.id();
+                return holders.isEmpty() ? lease.revoke() : pool.watches.open(this);
             });
         }
         return granted;
@@ -130,6 +146,7 @@ final class SharedLease {
         holders.remove(holder);
         if (holders.isEmpty()) {
             pool.byTtl.remove(ttlSeconds, this);
+            pool.watches.close(grantedId);
             if (pool.handingOver || loop.nanoTime() - revocableNanos < 0) {
                 lease.detach();
             }
@@ -156,6 +173,7 @@ final class SharedLease {
     void denied(long id) {
         if (id != 0 && id == lease.id()) {
             lease.detach();
+            pool.watches.close(id);
             LOG.warn(
                     "this agent may no longer write one of its services, which expires; the others move to a new lease");
             List.copyOf(holders).forEach(Holder::leaseLost);
@@ -163,6 +181,7 @@ final class SharedLease {
     }
 
     private void lost() {
+        pool.watches.close(grantedId);
         long instances =
                 holders.stream().filter(InstanceReconciler.class::isInstance).count();
         if (instances > 0) {
@@ -171,8 +190,9 @@ final class SharedLease {
         List.copyOf(holders).forEach(Holder::leaseLost);
     }
 
-    /** The store may have been restored. */
+    /** The store may have been restored, or upgraded to a release that can watch a lease. */
     void auditSoon() {
+        storeMayDiffer = true;
         auditWithin(DOUBT_MS);
     }
 
@@ -192,6 +212,10 @@ final class SharedLease {
             return;
         }
         auditWithin(AUDIT_INTERVAL_MS);
+        if (storeMayDiffer) {
+            storeMayDiffer = false;
+            var unused = pool.watches.open(this);
+        }
         loop.timed(pool.store.leaseKeys(id))
                 .compose(keys -> id == lease.id() ? compare(id, keys) : Future.succeededFuture())
                 .onFailure(cause -> {

@@ -41,6 +41,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** An agent with many services shares a lease among them and saves their changes in a journal. With a manual clock. */
 @SuppressWarnings("NullAway.Init")
@@ -92,6 +94,69 @@ class ManyServicesTest {
         assertEquals(List.of("txn", "watch", "watch"), callsDuring(() -> register(web(MANY))));
         assertArrayEquals(before, Files.readAllBytes(file()));
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(journal())));
+    }
+
+    @Test
+    void reconnectCostsTheSameWithMoreServices() throws IOException {
+        watchLeases();
+        value(services.report("web", "i1", "ttl", Status.CRITICAL, ""));
+        for (int i = MANY; i < 2 * MANY; i++) {
+            int added = i;
+            assertEquals(List.of("txn"), callsDuring(() -> register(web(added))));
+        }
+        List<String> reconnect = callsDuring(() -> {
+            store.dropWatches();
+            clock.advance(ofSeconds(5));
+        });
+        assertEquals(
+                List.of("leaseState", "watchLease"),
+                reconnect.stream().filter(call -> !call.equals("renew")).toList());
+        assertEquals(1, store.openWatches());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "delete,true",
+        "delete,false",
+        "endpoint,true",
+        "endpoint,false",
+        "overwrite,true",
+        "overwrite,false",
+        "detach,true",
+        "detach,false",
+        "expire,true",
+        "expire,false",
+        "restore,true"
+    })
+    void watchOfTheLeaseLeadsToRepairs(String fault, boolean missed) throws IOException {
+        watchLeases();
+        Runnable backup = store.backup();
+        register(web(1).tag("new"));
+        String record = store.get(key(1));
+        if (missed) {
+            store.dropWatches();
+        }
+        switch (fault) {
+            case "delete" -> store.delete(key(1));
+            case "endpoint" -> store.delete(InstanceRecord.endpointKey("web", "i1"));
+            case "overwrite" ->
+                value(store.txn(List.of(), List.of(new KeyValue.Put(key(1), "{}", lease(1))), List.of()));
+            case "detach" -> store.put(key(1), "{}");
+            case "expire" -> store.expire(lease(1));
+            default -> store.restore(backup);
+        }
+        clock.advance(ofSeconds(1));
+        assertEquals(record, store.get(key(1)));
+        assertEquals(2 * MANY, attachedKeys());
+        assertEquals(1, store.openWatches());
+    }
+
+    /** Continues with a store that can watch a lease. */
+    private void watchLeases() throws IOException {
+        store.identified();
+        store.dropWatches();
+        restart();
+        clock.advance(ofSeconds(15));
     }
 
     @Test

@@ -9,7 +9,14 @@ public enum PrivateField {
     /** See {@link StoreIds}. */
     STORE_ID(1_000),
     /** In a member list: about how many agents with instances the cluster has. */
-    AGENTS(1_001);
+    AGENTS(1_001),
+    /** With the remaining time of a lease: one more than the digest of its keys. The header then has the id of the store. */
+    LEASE_DIGEST(1_002),
+    /**
+     * In the request for a watch: the lease whose keys are watched instead of a range. The watch gets each change of a key that has this
+     * lease before or after it, if the user may read the key. The range must be empty, so that other servers refuse the request.
+     */
+    WATCHED_LEASE(1_003);
 
     private final int number;
 

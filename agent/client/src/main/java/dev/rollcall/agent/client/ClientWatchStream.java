@@ -55,10 +55,14 @@ public final class ClientWatchStream implements StreamSink {
      * @param context should require a leader, so that a watch at a partitioned member fails instead of staying silent
      */
     public void begin(Backend backend, KeyRange range, CallContext context) {
-        begin(() -> backend.open(EtcdMethod.WATCH, context, this), range);
+        begin(() -> backend.open(EtcdMethod.WATCH, context, this), request(range));
     }
 
-    void begin(Supplier<StreamCall> call, KeyRange range) {
+    static WatchCreateRequest.Builder request(KeyRange range) {
+        return WatchCreateRequest.newBuilder().setKey(range.start()).setRangeEnd(range.end());
+    }
+
+    void begin(Supplier<StreamCall> call, WatchCreateRequest.Builder keys) {
         if (ended) {
             return;
         }
@@ -69,10 +73,7 @@ public final class ClientWatchStream implements StreamSink {
         stream = opened;
         // Fragments, because a revision can exceed the maximum message size.
         WatchRequest request = WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder()
-                        .setKey(range.start())
-                        .setRangeEnd(range.end())
-                        .setStartRevision(nextRevision)
+                .setCreateRequest(keys.setStartRevision(nextRevision)
                         .setProgressNotify(true)
                         .setFragment(true))
                 .build();

@@ -26,6 +26,7 @@ import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
+import dev.rollcall.storage.api.WatchCreateRequest;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -239,16 +240,16 @@ public final class EtcdClient implements Backend {
      * @return cancels the watch
      */
     public Runnable watchOnce(String prefix, long fromRevision, WatchListener listener) {
-        return watchOnce(KeyRange.prefix(prefix), fromRevision, listener)::close;
+        return watchOnce(ClientWatchStream.request(KeyRange.prefix(prefix)), fromRevision, listener)::close;
     }
 
-    KeySource.Watch watchOnce(KeyRange range, long fromRevision, WatchListener listener) {
+    KeySource.Watch watchOnce(WatchCreateRequest.Builder keys, long fromRevision, WatchListener listener) {
         ClientWatchStream watch = new ClientWatchStream(listener, fromRevision);
         context.runOnContext(v -> {
             if (watchStream.isEnded()) {
                 watchStream = new SharedWatchStream(backend);
             }
-            watch.begin(() -> watchStream.add(watch), range);
+            watch.begin(() -> watchStream.add(watch), keys);
         });
         return new KeySource.Watch() {
             @Override

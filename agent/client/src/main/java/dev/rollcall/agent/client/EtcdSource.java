@@ -2,6 +2,7 @@ package dev.rollcall.agent.client;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.store.PrivateField;
 import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.net.store.HistoryLostException;
 import dev.rollcall.net.store.KeySource;
@@ -11,6 +12,7 @@ import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
+import dev.rollcall.storage.api.WatchCreateRequest;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -58,7 +60,22 @@ public record EtcdSource(EtcdClient client, KeyRange range) implements KeySource
 
     @Override
     public Watch watch(long fromRevision, Handler<Event> handler) {
-        return client.watchOnce(range, fromRevision, new WatchListener() {
+        return open(client, ClientWatchStream.request(range), fromRevision, handler);
+    }
+
+    /** See {@link PrivateField#WATCHED_LEASE}. */
+    public static Watch watchLease(EtcdClient client, long leaseId, long fromRevision, Handler<Event> handler) {
+        ByteString any = ByteString.copyFromUtf8("lease");
+        var keys = WatchCreateRequest.newBuilder()
+                .setKey(any)
+                .setRangeEnd(any)
+                .setUnknownFields(PrivateField.WATCHED_LEASE.with(leaseId));
+        return open(client, keys, fromRevision, handler);
+    }
+
+    private static Watch open(
+            EtcdClient client, WatchCreateRequest.Builder keys, long fromRevision, Handler<Event> handler) {
+        return client.watchOnce(keys, fromRevision, new WatchListener() {
             @Override
             public void events(long revision, List<Event> events) {
                 handler.changes(revision, events);

@@ -2,10 +2,12 @@ package dev.rollcall.agent.keyvalue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.EtcdSource;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.RangeScan;
+import dev.rollcall.agent.store.PrivateField;
 import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.net.store.HistoryLostException;
@@ -15,6 +17,8 @@ import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
+import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
+import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import io.vertx.core.Future;
 import java.util.List;
@@ -143,7 +147,30 @@ public final class EtcdKeyValue implements KeyValue {
 
     @Override
     public Watch watch(String prefix, long fromRevision, WatchHandler handler) {
-        KeySource.Watch watch = new EtcdSource(client, withPrefix(prefix)).watch(fromRevision, new Translator(handler));
+        return asWatch(new EtcdSource(client, withPrefix(prefix)).watch(fromRevision, new Translator(handler)));
+    }
+
+    @Override
+    public Future<LeaseState> leaseState(long leaseId) {
+        var request =
+                LeaseTimeToLiveRequest.newBuilder().setID(leaseId).setUnknownFields(PrivateField.LEASE_DIGEST.with(1));
+        return translated(client.call(EtcdMethod.LEASE_TIME_TO_LIVE, request.build(), LeaseTimeToLiveResponse.parser())
+                .map(lease -> {
+                    long field = PrivateField.LEASE_DIGEST.of(lease);
+                    if (field == 0) {
+                        throw new KeyValueException(GrpcStatus.UNIMPLEMENTED, "the store cannot watch a lease");
+                    }
+                    return new LeaseState(
+                            StoreIds.of(lease.getHeader()), lease.getHeader().getRevision(), field - 1);
+                }));
+    }
+
+    @Override
+    public Watch watchLease(long leaseId, long fromRevision, WatchHandler handler) {
+        return asWatch(EtcdSource.watchLease(client, leaseId, fromRevision, new Translator(handler)));
+    }
+
+    private static Watch asWatch(KeySource.Watch watch) {
         return new Watch() {
             @Override
             public Future<Void> opened() {

@@ -2,6 +2,7 @@ package dev.rollcall.agent.sim;
 
 import static dev.rollcall.agent.etcd.MemberBackendFixture.bytes;
 
+import dev.rollcall.agent.store.PrivateField;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.WatchCreateRequest;
@@ -20,6 +21,10 @@ final class CheckedWatch {
     private final ReferenceModel model;
     private final WatchCreateRequest request;
     private final KeyInterval keys;
+
+    /** Not 0 if the keys of this lease are watched instead. */
+    private final long lease;
+
     private final List<Event> fragments = new ArrayList<>();
 
     /** The first revision that the client has not got; 0 until the member has chosen it. */
@@ -39,6 +44,10 @@ final class CheckedWatch {
                 .setFragment(world.oneIn(2));
         if (world.oneIn(4)) {
             builder.addFiltersValue(world.random.nextInt(2));
+        }
+        this.lease = world.oneIn(4) ? leaseOf(world.anyOf(List.of("ka", LockClient.LOCK)), model.revision()) : 0;
+        if (lease != 0) {
+            builder.setRangeEnd(builder.getKey()).setUnknownFields(PrivateField.WATCHED_LEASE.with(lease));
         }
         this.request = builder.build();
         this.keys = KeyInterval.of(request.getKey(), request.getRangeEnd());
@@ -63,7 +72,8 @@ final class CheckedWatch {
         if (response.getCanceled()) {
             world.journal.count(Seen.WATCHES_COMPACTED);
             check(
-                    next < response.getCompactRevision() && response.getCompactRevision() <= model.compacted,
+                    (lease == 0 ? next : next - 1) < response.getCompactRevision()
+                            && response.getCompactRevision() <= model.compacted,
                     "is cancelled, although that revision exists");
             compacted = true;
         } else if (response.getCreated()) {
@@ -114,8 +124,10 @@ final class CheckedWatch {
             String key = change.substring(1);
             boolean put = change.startsWith("+");
             var filter = put ? WatchCreateRequest.FilterType.NOPUT : WatchCreateRequest.FilterType.NODELETE;
-            if (!keys.contains(bytes(key).toByteArray())
-                    || request.getFiltersList().contains(filter)) {
+            boolean watched = lease == 0
+                    ? keys.contains(bytes(key).toByteArray())
+                    : leaseOf(key, revision) == lease || leaseOf(key, revision - 1) == lease;
+            if (!watched || request.getFiltersList().contains(filter)) {
                 continue;
             }
             Event.Builder event = Event.newBuilder();
@@ -128,8 +140,14 @@ final class CheckedWatch {
             KeyValue previous = request.getPrevKv() ? model.get(key, revision - 1) : null;
             events.add((previous == null ? event : event.setPrevKv(previous)).build());
             world.journal.count(Seen.CHECKED_EVENTS);
+            world.journal.countIf(lease != 0, Seen.EVENTS_OF_WATCHED_LEASES);
             world.journal.countIf(!put && revision == model.compacted, Seen.DELETES_AT_THE_COMPACTED_REVISION);
         }
+    }
+
+    private long leaseOf(String key, long revision) {
+        KeyValue pair = model.get(key, revision);
+        return pair == null ? 0 : pair.getLease();
     }
 
     /** A compaction may have taken the previous value. */

@@ -4,6 +4,7 @@ package dev.rollcall.agent.sim;
 enum Seen {
     CHECKED_CALLS,
     CHECKED_EVENTS,
+    EVENTS_OF_WATCHED_LEASES,
     CHECKED_RENEWALS,
     UNKNOWN_WRITES_APPLIED,
     UNKNOWN_WRITES_LOST,

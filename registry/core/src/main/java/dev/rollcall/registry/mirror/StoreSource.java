@@ -70,9 +70,12 @@ public record StoreSource(KeyValue store, List<String> keys, boolean prefix) imp
 
     @Override
     public Watch watch(long fromRevision, Handler<Change> handler) {
-        List<KeyValue.Watch> watches = keys.stream()
+        return asOne(keys.stream()
                 .map(key -> store.watch(key, fromRevision, new Events(key, prefix, handler)))
-                .toList();
+                .toList());
+    }
+
+    static Watch asOne(List<KeyValue.Watch> watches) {
         return new Watch() {
             @Override
             public CompletionStage<Void> opened() {
@@ -95,13 +98,17 @@ public record StoreSource(KeyValue store, List<String> keys, boolean prefix) imp
 
     @Override
     public Version version(Change change) {
+        return versionOf(change);
+    }
+
+    static Version versionOf(Change change) {
         Pair pair = change.pair();
         long created = change.deleted() ? 0 : pair.createRevision();
         String value = pair.value();
         return new Version(pair.key(), created, pair.modRevision(), pair.lease(), value.hashCode(), value.length());
     }
 
-    private record Events(String key, boolean prefix, Handler<Change> handler) implements KeyValue.WatchHandler {
+    record Events(String key, boolean prefix, Handler<Change> handler) implements KeyValue.WatchHandler {
         /** Each watch is on a prefix, so that of a single key also delivers longer keys. */
         @Override
         public void changes(long revision, List<Change> changes) {

@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.apiguardian.api.API;
 
 /**
  * The operations of a replicated key-value store that discovery needs. All are linearizable except {@link #listStale}.
@@ -106,6 +107,20 @@ public interface KeyValue {
 
     /** A granted lease and its actual TTL in seconds. */
     record Grant(long leaseId, long ttlSeconds) {}
+
+    /**
+     * What the holder of a lease needs to verify its keys without reading them.
+     *
+     * @param storeId as in {@link Sample}
+     * @param revision store revision up to which the digest includes all changes
+     * @param digest the sum of {@link #digestOf} for all keys of the lease
+     */
+    @API(status = API.Status.INTERNAL)
+    record LeaseState(long storeId, long revision, long digest) {
+        public static long digestOf(long modRevision) {
+            return modRevision * modRevision * modRevision;
+        }
+    }
 
     /** Change of one key. For a deletion, {@code deleted} is true and the value is empty. */
     record Change(Pair pair, boolean deleted) {}
@@ -210,6 +225,18 @@ public interface KeyValue {
 
     /** Watches a prefix, starting with the changes of {@code fromRevision}. */
     Watch watch(String prefix, long fromRevision, WatchHandler handler);
+
+    /** Optional, together with {@link #watchLease}. Without them, an agent watches the keys of each of its instances. */
+    @API(status = API.Status.INTERNAL)
+    default Future<LeaseState> leaseState(long leaseId) {
+        return unimplemented("leaseState");
+    }
+
+    /** Watches the changes of keys that have this lease before or after the change. Called only after {@link #leaseState} has succeeded. */
+    @API(status = API.Status.INTERNAL)
+    default Watch watchLease(long leaseId, long fromRevision, WatchHandler handler) {
+        throw new UnsupportedOperationException(getClass().getName() + " implements leaseState, but not watchLease");
+    }
 
     /** Returns the time over which the clients of the store should spread calls that all of them make; 0 if they are few. */
     default long spreadMs() {

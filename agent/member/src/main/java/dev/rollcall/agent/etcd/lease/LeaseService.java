@@ -7,12 +7,14 @@ import dev.rollcall.agent.etcd.common.ResponseHeaders;
 import dev.rollcall.agent.etcd.common.SharedComponents;
 import dev.rollcall.agent.etcd.common.StoreViews;
 import dev.rollcall.agent.member.api.LeaseClock;
+import dev.rollcall.agent.store.PrivateField;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseLeasesResponse;
 import dev.rollcall.storage.api.LeaseRevokeRequest;
 import dev.rollcall.storage.api.LeaseStatus;
 import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
 import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
+import dev.rollcall.storage.api.ResponseHeader;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.RequestChecks;
 import dev.rollcall.storage.auth.AuthState;
@@ -20,6 +22,7 @@ import dev.rollcall.storage.auth.RequestAccess;
 import dev.rollcall.storage.lease.LeaseTable;
 import dev.rollcall.storage.lease.LeaseView;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
+import dev.rollcall.storage.row.LeaseRow;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Consumer;
@@ -93,20 +96,27 @@ public final class LeaseService {
         long revision = store.kv().revision();
         LeaseTimeToLiveResponse.Builder response =
                 LeaseTimeToLiveResponse.newBuilder().setID(request.getID());
-        LeaseView lease =
-                remainingSeconds == LeaseClock.UNKNOWN ? null : store.leases().view(request.getID());
-        if (lease == null) {
-            return Future.succeededFuture(
-                    headers.response(revision, response.setTTL(UNKNOWN_TTL).build()));
+        boolean verifies = PrivateField.LEASE_DIGEST.of(request) != 0;
+        ResponseHeader header = verifies ? headers.identified(revision) : headers.at(revision);
+        if (verifies) {
+            response.setUnknownFields(
+                    PrivateField.LEASE_DIGEST.with(1 + store.leases().digest(request.getID())));
         }
-        response.setTTL(remainingSeconds).setGrantedTTL(lease.row().ttlSeconds());
-        List<byte[]> keys = request.getKeys() ? lease.keys() : List.of();
+        LeaseRow lease =
+                remainingSeconds == LeaseClock.UNKNOWN ? null : store.leases().get(request.getID());
+        LeaseView view = request.getKeys() ? store.leases().view(request.getID()) : null;
+        if (lease == null || (request.getKeys() && view == null)) {
+            return Future.succeededFuture(ResponseHeaders.response(
+                    header, response.setTTL(UNKNOWN_TTL).build()));
+        }
+        response.setTTL(remainingSeconds).setGrantedTTL(lease.ttlSeconds());
+        List<byte[]> keys = view == null ? List.of() : view.keys();
         return buildList(keys.size(), growth -> {
             for (byte[] key : keys) {
                 growth.add(key.length);
                 response.addKeys(UnsafeByteOperations.unsafeWrap(key));
             }
-            return headers.response(revision, response.build());
+            return ResponseHeaders.response(header, response.build());
         });
     }
 

@@ -145,7 +145,7 @@ final class UnsyncedWatchers {
             return true;
         }
         long compacted = store.compactRevision();
-        if (watcher.next < compacted) {
+        if (watcher.isBelow(compacted)) {
             watcher.stream.cancelCompacted(watcher, compacted);
             return true;
         }

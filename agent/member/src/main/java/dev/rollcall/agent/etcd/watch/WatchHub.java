@@ -117,7 +117,7 @@ public final class WatchHub {
     /** Adds a watcher and serves it from its cursor on. Sends no events before this call returns. */
     void add(Watcher watcher) {
         long compacted = store.compactRevision();
-        if (watcher.next < compacted) {
+        if (watcher.isBelow(compacted)) {
             watcher.stream.cancelCompacted(watcher, compacted);
         } else if (watcher.next >= nextRevision) {
             addSynced(watcher);

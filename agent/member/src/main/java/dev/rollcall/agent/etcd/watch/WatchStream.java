@@ -110,7 +110,7 @@ public final class WatchStream extends ServedStream {
         if (rejectReason == null) {
             try {
                 user = access.principal(context);
-                access.state().checkRead(user, range);
+                checkWatch(access.state(), user, range);
                 user = user.withoutRevision(); // a watch outlives changes of other users
             } catch (EtcdException e) {
                 rejectReason = text(e);
@@ -181,13 +181,32 @@ public final class WatchStream extends ServedStream {
         for (Watcher watcher : List.copyOf(watchers.values())) {
             try {
                 access.recheckToken(context);
-                checked.checkRead(watcher.user, watcher.range);
+                checkWatch(checked, watcher.user, watcher.range);
             } catch (EtcdException e) {
                 if (!watchers.containsKey(watcher.id)) {
                     return; // the last response has ended the stream
                 }
                 sendControl(remove(watcher).setCancelReason(text(e)));
             }
+        }
+    }
+
+    /** Only the watcher of a lease has an empty range. Its keys are checked with each event. */
+    private static void checkWatch(AuthState state, Principal user, KeyInterval range) {
+        if (range.isEmpty()) {
+            state.checkUser(user);
+        } else {
+            state.checkRead(user, range);
+        }
+    }
+
+    /** Any thread. */
+    boolean mayRead(Principal user, byte[] key) {
+        try {
+            access.state().checkRead(user, KeyInterval.of(ByteString.copyFrom(key), ByteString.EMPTY));
+            return true;
+        } catch (EtcdException denied) {
+            return false;
         }
     }
 
@@ -201,7 +220,7 @@ public final class WatchStream extends ServedStream {
         if (request.getStartRevision() < 0) {
             return EtcdError.COMPACTED.text();
         }
-        if (range.isEmpty()) {
+        if (range.isEmpty() && Watcher.leaseOf(request, range) == 0) {
             return EMPTY_RANGE;
         }
         if (request.getWatchId() != 0 && watchers.containsKey(request.getWatchId())) {

@@ -47,6 +47,14 @@ final class WatchedEvent {
         return revisionEvents.key(index);
     }
 
+    long lease() {
+        return revisionEvents.lease(index);
+    }
+
+    long formerLease() {
+        return revisionEvents.formerLease(index);
+    }
+
     boolean isDelete() {
         return revisionEvents.version(index) == 0;
     }

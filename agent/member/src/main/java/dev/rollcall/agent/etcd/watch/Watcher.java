@@ -1,5 +1,6 @@
 package dev.rollcall.agent.etcd.watch;
 
+import dev.rollcall.agent.store.PrivateField;
 import dev.rollcall.storage.api.WatchCreateRequest;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.mvcc.KeyInterval;
@@ -23,6 +24,10 @@ final class Watcher {
 
     final WatchStream stream;
     final KeyInterval range;
+
+    /** See {@link PrivateField#WATCHED_LEASE}; 0 for a watcher of a range. */
+    final long lease;
+
     /** Watch id, unique on its stream. */
     final long id;
     /** User that created the watcher. */
@@ -52,12 +57,22 @@ final class Watcher {
         this.stream = stream;
         this.id = id;
         this.range = range;
+        this.lease = leaseOf(request, range);
         this.user = user;
         this.puts = !request.getFiltersList().contains(WatchCreateRequest.FilterType.NOPUT);
         this.deletes = !request.getFiltersList().contains(WatchCreateRequest.FilterType.NODELETE);
         this.withPrevious = request.getPrevKv();
         this.fragment = request.getFragment();
         this.notifyProgress = request.getProgressNotify();
+    }
+
+    static long leaseOf(WatchCreateRequest request, KeyInterval range) {
+        return range.isEmpty() ? PrivateField.WATCHED_LEASE.of(request) : 0;
+    }
+
+    /** The watcher of a lease also needs the revision before its next one, which has the former leases of the keys. */
+    boolean isBelow(long compactRevision) {
+        return (lease == 0 ? next : next - 1) < compactRevision;
     }
 
     /** Approximate memory. The keys count twice, because the index has a copy. */
@@ -68,6 +83,8 @@ final class Watcher {
 
     /** Whether this event matches the start revision and the filters. The caller has checked the key. */
     boolean matches(WatchedEvent event) {
-        return event.revision() >= next && (event.isDelete() ? deletes : puts);
+        return event.revision() >= next
+                && (event.isDelete() ? deletes : puts)
+                && (lease == 0 || stream.mayRead(user, event.keyBytes()));
     }
 }

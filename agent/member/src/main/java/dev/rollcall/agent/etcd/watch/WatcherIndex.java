@@ -12,35 +12,52 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * Finds the watchers of a key. Watchers of a single key are in a hash map, those of a range in an interval tree. Used
+ * Finds the watchers of a key. Watchers of a single key or of a lease are in hash maps, those of a range in an interval tree. Used
  * on one event loop.
  */
 final class WatcherIndex {
     private final Map<ByteString, Set<Watcher>> singleKeys = new HashMap<>();
+    private final Map<Long, Set<Watcher>> leases = new HashMap<>();
     private final IntervalTree<Watcher> ranges = new IntervalTree<>();
     private final AtomicInteger size = new AtomicInteger();
 
     void add(Watcher watcher) {
-        boolean added = watcher.range.single()
-                ? singleKeys
-                        .computeIfAbsent(keyOf(watcher), key -> new ShrinkingSet<>())
-                        .add(watcher)
-                : ranges.add(watcher.range, watcher);
+        boolean added;
+        if (watcher.lease != 0) {
+            added = addTo(leases, watcher.lease, watcher);
+        } else {
+            added = watcher.range.single()
+                    ? addTo(singleKeys, keyOf(watcher), watcher)
+                    : ranges.add(watcher.range, watcher);
+        }
         size.addAndGet(added ? 1 : 0);
     }
 
     void remove(Watcher watcher) {
-        if (!watcher.range.single()) {
-            size.addAndGet(ranges.remove(watcher.range, watcher) ? -1 : 0);
-            return;
+        boolean removed;
+        if (watcher.lease != 0) {
+            removed = removeFrom(leases, watcher.lease, watcher);
+        } else {
+            removed = watcher.range.single()
+                    ? removeFrom(singleKeys, keyOf(watcher), watcher)
+                    : ranges.remove(watcher.range, watcher);
         }
-        Set<Watcher> sameKey = singleKeys.get(keyOf(watcher));
-        if (sameKey != null && sameKey.remove(watcher)) {
-            size.decrementAndGet();
-            if (sameKey.isEmpty()) {
-                singleKeys.remove(keyOf(watcher));
-            }
+        size.addAndGet(removed ? -1 : 0);
+    }
+
+    private static <K> boolean addTo(Map<K, Set<Watcher>> map, K key, Watcher watcher) {
+        return map.computeIfAbsent(key, absent -> new ShrinkingSet<>()).add(watcher);
+    }
+
+    private static <K> boolean removeFrom(Map<K, Set<Watcher>> map, K key, Watcher watcher) {
+        Set<Watcher> same = map.get(key);
+        if (same == null || !same.remove(watcher)) {
+            return false;
         }
+        if (same.isEmpty()) {
+            map.remove(key);
+        }
+        return true;
     }
 
     /** Number of watchers. Any thread. */
@@ -53,21 +70,27 @@ final class WatcherIndex {
     }
 
     /**
-     * Calls the consumer with every watcher whose range contains the key of the event. The consumer must not change the
+     * Calls the consumer with every watcher of the key of the event, or of its leases. The consumer must not change the
      * index.
      */
     void forEachOf(WatchedEvent event, Consumer<Watcher> consumer) {
-        Set<Watcher> sameKey = singleKeys.get(UnsafeByteOperations.unsafeWrap(event.keyBytes()));
+        byte[] key = event.keyBytes();
+        Set<Watcher> sameKey = singleKeys.get(UnsafeByteOperations.unsafeWrap(key));
         if (sameKey != null) {
             sameKey.forEach(consumer);
         }
-        ranges.forEachContaining(event.keyBytes(), consumer);
+        ranges.forEachContaining(key, consumer);
+        if (!leases.isEmpty()) {
+            leases.getOrDefault(event.lease(), Set.of()).forEach(consumer);
+            leases.getOrDefault(event.formerLease(), Set.of()).forEach(consumer);
+        }
     }
 
     /** Returns a copy of all watchers. */
     List<Watcher> all() {
         List<Watcher> all = new ArrayList<>(size.get());
         singleKeys.values().forEach(all::addAll);
+        leases.values().forEach(all::addAll);
         all.addAll(ranges.all());
         return all;
     }

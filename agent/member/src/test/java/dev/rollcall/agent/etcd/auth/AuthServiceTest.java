@@ -15,6 +15,7 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.etcd.MemberBackendFixture;
 import dev.rollcall.agent.etcd.TestSink;
+import dev.rollcall.agent.store.PrivateField;
 import dev.rollcall.storage.api.AuthDisableRequest;
 import dev.rollcall.storage.api.AuthEnableRequest;
 import dev.rollcall.storage.api.AuthEnableResponse;
@@ -339,6 +340,28 @@ class AuthServiceTest {
         assertEquals(
                 "rpc error: code = InvalidArgument desc = etcdserver: user name is empty",
                 next(watch("a", "", as(null))).getCancelReason());
+    }
+
+    @Test
+    void watchOfALeaseShowsOnlyPermittedKeys() {
+        enable();
+        ok(
+                EtcdMethod.LEASE_GRANT,
+                LeaseGrantRequest.newBuilder().setID(7).setTTL(60).build());
+        WatchRequest.Builder request = WatchRequest.newBuilder();
+        request.getCreateRequestBuilder()
+                .setKey(bytes("x"))
+                .setRangeEnd(bytes("x"))
+                .setUnknownFields(PrivateField.WATCHED_LEASE.with(7));
+        TestSink anonymous = new TestSink();
+        local.send(local.open(EtcdMethod.WATCH, as(null), anonymous), request.build());
+        assertTrue(next(anonymous).getCanceled());
+        TestSink sink = new TestSink();
+        local.send(local.open(EtcdMethod.WATCH, alice(), sink), request.build());
+        assertFalse(next(sink).getCanceled());
+        ok(EtcdMethod.PUT, putOf("secret", "1").setLease(7).build());
+        ok(EtcdMethod.PUT, putOf("a", "1").setLease(7).build());
+        assertEquals(bytes("a"), next(sink).getEvents(0).getKv().getKey());
     }
 
     @Test

@@ -16,6 +16,7 @@ import dev.rollcall.agent.etcd.LimitsBuilder;
 import dev.rollcall.agent.etcd.MemberBackendFixture;
 import dev.rollcall.agent.etcd.TestSink;
 import dev.rollcall.agent.etcd.common.EtcdLimits;
+import dev.rollcall.agent.store.PrivateField;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.CompactionRequest;
@@ -24,6 +25,13 @@ import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.DeleteRangeResponse;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Event;
+import dev.rollcall.storage.api.LeaseGrantRequest;
+import dev.rollcall.storage.api.LeaseGrantResponse;
+import dev.rollcall.storage.api.LeaseRevokeRequest;
+import dev.rollcall.storage.api.LeaseRevokeResponse;
+import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
+import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
+import dev.rollcall.storage.api.PutResponse;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
@@ -119,6 +127,44 @@ class WatchStreamTest {
         assertEquals(0, created.getWatchId());
         assertEquals(2, created.getHeader().getRevision());
         assertEquals(FakeMember.MEMBER, created.getHeader().getMemberId());
+    }
+
+    @Test
+    void watchesTheKeysOfALease() {
+        for (long id : List.of(7L, 8L)) {
+            local.call(
+                    EtcdMethod.LEASE_GRANT,
+                    LeaseGrantRequest.newBuilder().setID(id).setTTL(60).build(),
+                    LeaseGrantResponse.getDefaultInstance());
+        }
+        var ofLease = watch("x").setRangeEnd(bytes("x")).setUnknownFields(PrivateField.WATCHED_LEASE.with(7));
+        assertFalse(create(ofLease).getCanceled());
+        long[] leases = {0, 7, 7, 8, 8, 7};
+        for (long lease : leases) {
+            local.call(EtcdMethod.PUT, putOf("a", "").setLease(lease).build(), PutResponse.getDefaultInstance());
+        }
+        var state = LeaseTimeToLiveRequest.newBuilder().setID(7).setUnknownFields(PrivateField.LEASE_DIGEST.with(1));
+        assertEquals(
+                1 + 7 * 7 * 7,
+                PrivateField.LEASE_DIGEST.of(local.call(
+                        EtcdMethod.LEASE_TIME_TO_LIVE, state.build(), LeaseTimeToLiveResponse.getDefaultInstance())));
+        local.call(
+                EtcdMethod.LEASE_REVOKE,
+                LeaseRevokeRequest.newBuilder().setID(7).build(),
+                LeaseRevokeResponse.getDefaultInstance());
+        assertEquals(List.of(3L, 4L, 5L, 7L, 8L), revisionsThrough(8));
+
+        compact(4);
+        create(ofLease.setStartRevision(5));
+        assertEquals(List.of(5L, 7L, 8L), revisionsThrough(8));
+    }
+
+    private List<Long> revisionsThrough(long last) {
+        List<Long> all = new ArrayList<>();
+        while (!all.contains(last)) {
+            all.addAll(revisions(next()));
+        }
+        return all;
     }
 
     @Test

@@ -1,0 +1,44 @@
+package dev.rollcall.registry.mirror;
+
+import dev.rollcall.net.store.KeySource;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Change;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/**
+ * The keys of a lease as the source of a mirror of audited keys. Their holder knows them, so a list has none.
+ *
+ * @param states receives the state of the lease in place of each list, before that completes; on any thread
+ */
+public record LeaseSource(KeyValue store, long leaseId, Consumer<KeyValue.LeaseState> states)
+        implements KeySource<Change> {
+    @Override
+    public CompletionStage<Long> list(Consumer<List<Change>> pages) {
+        return store.leaseState(leaseId)
+                .map(state -> {
+                    states.accept(state);
+                    return state.revision();
+                })
+                .toCompletionStage();
+    }
+
+    @Override
+    public CompletionStage<Sample> sample(Query query) {
+        return store.leaseState(leaseId)
+                .map(state -> new Sample(state.storeId(), state.revision(), Sample.UNKNOWN, List.of()))
+                .toCompletionStage();
+    }
+
+    @Override
+    public Watch watch(long fromRevision, Handler<Change> handler) {
+        return StoreSource.asOne(
+                List.of(store.watchLease(leaseId, fromRevision, new StoreSource.Events("", true, handler))));
+    }
+
+    @Override
+    public Version version(Change change) {
+        return StoreSource.versionOf(change);
+    }
+}
