@@ -7,6 +7,7 @@ import dev.rollcall.agent.bench.compare.DiscoveryCommand;
 import dev.rollcall.agent.bench.compare.DnsBenchmark;
 import dev.rollcall.agent.bench.compare.EnvoyCommand;
 import dev.rollcall.agent.bench.compare.PermissionBenchmark;
+import dev.rollcall.agent.bench.compare.RegistryBenchmark;
 import dev.rollcall.agent.bench.compare.SidecarBenchmark;
 import dev.rollcall.agent.bench.load.ConnectionPool;
 import dev.rollcall.agent.bench.load.KeepAliveLoad;
@@ -40,6 +41,7 @@ import picocli.CommandLine.Option;
             EnvoyCommand.class,
             PermissionBenchmark.class,
             AgentsBenchmark.class,
+            RegistryBenchmark.class,
             SidecarBenchmark.class
         },
         footer = {"", "Example: rollcall bench put --clients 100 --total 100000"})

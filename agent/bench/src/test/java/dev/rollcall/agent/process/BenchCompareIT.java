@@ -53,6 +53,7 @@ class BenchCompareIT {
                 List.of("bench", "compare", "--etcd", etcd(), "--rollcall", launcher(directory), "--only", only));
         command.addAll(List.of(
                 "--rounds", "1", "--warm-up", "200", "--key-space", "1000", "--scale", "0.01", "--trials", "1"));
+        command.add("--store-keys=3000");
         command.addAll(List.of("--keys", "2000", "--leases", "50", "--dir", data.toString(), "-w", "markdown"));
         List<String> rows = Program.run(0, command)
                 .lines()

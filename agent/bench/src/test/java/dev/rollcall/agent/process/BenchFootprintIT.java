@@ -13,7 +13,16 @@ import org.junit.jupiter.api.io.TempDir;
 class BenchFootprintIT {
     @Test
     void printsEveryRow(@TempDir Path directory) throws Exception {
-        List<String> rows = BenchCompareIT.compare(directory, "start,idle-memory,restart");
+        List<String> rows = BenchCompareIT.compare(directory, "start,idle-memory,restart,large-store");
+        assertRows(
+                rows,
+                3,
+                "3,000 keys: puts",
+                "elections",
+                "longest local read",
+                "slowest put",
+                "resident memory",
+                "kill -9");
         assertRows(
                 rows,
                 1,

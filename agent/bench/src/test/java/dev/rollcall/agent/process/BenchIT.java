@@ -85,6 +85,15 @@ class BenchIT {
     }
 
     @Test
+    void measuresRegistry() throws IOException, InterruptedException {
+        String output = runWithOwnServers(directory, "registry", "--instances=300", "--rate=20", "--seconds=12");
+        // It outlasts the TTL without an expired lease.
+        assertTrue(
+                output.lines().anyMatch(line -> line.matches("\\| 20 changes per s \\| \\d+ \\| \\d+ \\| 0 \\|.*")),
+                output);
+    }
+
+    @Test
     void measuresSidecar() throws IOException, InterruptedException {
         String output = runWithOwnServers(directory, "sidecar", "--instances", "200", "--seconds", "1");
         assertEquals(3, output.lines().filter(line -> line.contains("| all |")).count(), output);

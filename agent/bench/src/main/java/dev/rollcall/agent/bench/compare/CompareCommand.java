@@ -54,6 +54,7 @@ public final class CompareCommand extends ServersCommand {
         refuseIf(!validScale, "--scale: above 0 and up to 1000 expected, not " + options.scale);
         refuseIf(options.trials < 1, "--trials: 1 or more expected, not " + options.trials);
         requireRange("--keys", options.keys, 9_999_999);
+        requireRange("--store-keys", options.storeKeys, 9_999_999);
         requireRange("--leases", options.leases, 1_000_000);
     }
 

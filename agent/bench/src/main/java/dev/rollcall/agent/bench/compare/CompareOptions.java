@@ -60,6 +60,9 @@ final class CompareOptions {
     @Option(names = "--keys", paramLabel = "N", description = "keys of the restart rows" + DEFAULT)
     int keys = 1_000_000;
 
+    @Option(names = "--store-keys", paramLabel = "N", description = "keys of the large store" + DEFAULT)
+    int storeKeys = 1_500_000;
+
     @Option(names = "--leases", paramLabel = "N", description = "leases that expire together" + DEFAULT)
     int leases = 100_000;
 
@@ -78,7 +81,7 @@ final class CompareOptions {
     /** Whether a row is selected and can be measured with this cluster size: some need members beside the leader. */
     boolean isMeasured(String row, int size) {
         boolean possible = switch (row) {
-            case FailoverBenchmark.KILLED, FailoverBenchmark.SILENT -> size > 2;
+            case FailoverBenchmark.KILLED, FailoverBenchmark.SILENT, LargeStoreBenchmark.NAME -> size > 2;
             case RegistrationBenchmark.NAME -> size > 1;
             default -> true;
         };

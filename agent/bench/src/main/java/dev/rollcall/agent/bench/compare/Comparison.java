@@ -18,6 +18,7 @@ final class Comparison {
     private static final List<Kind> OF_EACH_SIZE = List.of(
             new Kind(ColdBenchmark.NAME, new ColdBenchmark()),
             new Kind(LeaseExpiryBenchmark.NAME, new LeaseExpiryBenchmark()),
+            new Kind(LargeStoreBenchmark.NAME, new LargeStoreBenchmark()),
             new Kind(FailoverBenchmark.KILLED, new FailoverBenchmark(false)),
             new Kind(FailoverBenchmark.SILENT, new FailoverBenchmark(true)),
             new Kind(RegistrationBenchmark.NAME, context -> new RegistrationBenchmark().run(context)));

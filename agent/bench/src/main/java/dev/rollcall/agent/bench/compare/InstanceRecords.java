@@ -7,6 +7,7 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.storage.api.PutRequest;
+import dev.rollcall.storage.api.TxnRequest;
 import java.util.Map;
 import java.util.function.IntFunction;
 
@@ -19,10 +20,34 @@ final class InstanceRecords {
 
     /** Starts a healthy instance, with a different address for each number. */
     static Instance.Builder instance(String service, String id, int number) {
-        String address = "10." + (number >> 16) + "." + (number >> 8 & 0xFF) + "." + (number & 0xFF);
+
         return Instance.builder(service, id, new AgentIdentity("bench", 1))
-                .address(address, 8_080)
+                .address(address(number), 8_080)
                 .ttlSeconds(60);
+    }
+
+    static String address(int number) {
+        return "10." + (number >> 16) + "." + (number >> 8 & 0xFF) + "." + (number & 0xFF);
+    }
+
+    /** Writes the record and the endpoint under a lease. */
+    static TxnRequest txn(Instance instance, long lease) {
+        ByteString key = ByteString.copyFromUtf8(InstanceRecord.endpointKey(instance.service(), instance.id()));
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        txn.addSuccessBuilder()
+                .setRequestPut(put(instance.toBuilder()).toBuilder().setLease(lease));
+        if (instance.isEndpoint()) {
+            var value = ByteString.copyFromUtf8(
+                    InstanceRecord.encodeEndpoint(instance).encode());
+            txn.addSuccessBuilder()
+                    .getRequestPutBuilder()
+                    .setKey(key)
+                    .setValue(value)
+                    .setLease(lease);
+        } else {
+            txn.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(key);
+        }
+        return txn.build();
     }
 
     static PutRequest put(Instance.Builder builder) {

@@ -10,6 +10,7 @@ enum Metric {
     P999("p99.9", "p99.9 ms", 2),
     CPU("CPU", "CPU us per op", 1),
     MEMORY("memory", "MB", 0),
+    COUNT("count", "times", 0),
     TIME_MS("time", "ms", 1);
 
     /** Name in a list of goals. */

@@ -95,7 +95,7 @@ final class VoterBenchmarks {
         }
     }
 
-    private static double startMs(Cluster cluster) throws InterruptedException {
+    static double startMs(Cluster cluster) throws InterruptedException {
         long beginNanos = System.nanoTime();
         cluster.start();
         return (System.nanoTime() - beginNanos) / 1e6;

@@ -31,6 +31,9 @@ public final class KeyedRequests implements RequestGenerator {
     private final int minResponseBytes;
     private final @Nullable SplittableRandom random;
 
+    /** Whether a key begins with the lowest digit of its number. */
+    private boolean reversed;
+
     private KeyedRequests(
             EtcdMethod method,
             Function<ByteString, Message> messageWithKey,
@@ -63,6 +66,15 @@ public final class KeyedRequests implements RequestGenerator {
     public static UnaryLoad allKeys() {
         return new UnaryLoad(
                 (options, client) -> new KeyedRequests(EtcdMethod.PUT, key -> put(options, key), options, null));
+    }
+
+    /** As {@link #allKeys}, but consecutive keys are far apart, and differ in their first bytes. That is the hard case for an index. */
+    public static UnaryLoad allKeysScattered() {
+        return new UnaryLoad((options, client) -> {
+            KeyedRequests requests = new KeyedRequests(EtcdMethod.PUT, key -> put(options, key), options, null);
+            requests.reversed = true;
+            return requests;
+        });
     }
 
     /** Ranges of one random key each. A response without a value is an error. */
@@ -161,7 +173,7 @@ public final class KeyedRequests implements RequestGenerator {
     public byte[] next(long number, long startNanos) {
         long key = random == null ? number % keySpace : random.nextLong(keySpace);
         for (int offset : keyOffsets) {
-            writeKey(key, message, offset, keySizeBytes);
+            writeKey(key, message, offset, keySizeBytes, reversed);
             // etcd rejects a transaction that puts a key twice.
             key = key + 1 == keySpace ? 0 : key + 1;
         }
@@ -169,10 +181,14 @@ public final class KeyedRequests implements RequestGenerator {
     }
 
     static void writeKey(long number, byte[] to, int offset, int sizeBytes) {
+        writeKey(number, to, offset, sizeBytes, false);
+    }
+
+    private static void writeKey(long number, byte[] to, int offset, int sizeBytes, boolean reversed) {
         to[offset] = 'b';
         long rest = number;
-        for (int at = offset + sizeBytes - 1; at > offset; at--) {
-            to[at] = (byte) ('0' + rest % 10);
+        for (int digit = 1; digit < sizeBytes; digit++) {
+            to[offset + (reversed ? digit : sizeBytes - digit)] = (byte) ('0' + rest % 10);
             rest /= 10;
         }
     }
