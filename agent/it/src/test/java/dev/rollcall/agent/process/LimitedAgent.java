@@ -46,6 +46,10 @@ public final class LimitedAgent implements AutoCloseable {
                 group == null ? List.of() : group.command(), Map.of("ROLLCALL_JAVA_OPTS", options), log, flags);
     }
 
+    public long pid() {
+        return process.pid();
+    }
+
     public void awaitReady() {
         Await.until("the agent is ready or has ended", START_S, () -> !process.isAlive() || isReady());
         assertHealthy();
