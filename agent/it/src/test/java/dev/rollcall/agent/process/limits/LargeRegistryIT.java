@@ -83,7 +83,6 @@ class LargeRegistryIT {
             "/v1/health/node/agent-3",
             "/v1/health/state/any",
             "/v1/health/state/critical",
-            "/resolve?name=9.0.0.10.in-addr.arpa.&type=PTR",
             "/resolve?name=_t1.service.rollcall.&type=SRV",
             "/resolve?name=_none.service.rollcall.&type=SRV");
 
@@ -201,8 +200,14 @@ class LargeRegistryIT {
             HttpResponse<String> actual = part.monitor().get(path);
             assertEquals(expected.statusCode(), actual.statusCode(), path + ": " + actual.body());
             assertEquals(comparable(expected), comparable(actual), path);
+            assertEquals(0, part.table().getInteger("bytes"), path + " loaded a service");
         }
-        assertEquals(0, part.table().getInteger("bytes"));
+        // The name of an instance depends on the tags of its service.
+        String reverse = "/resolve?name=9.0.0.10.in-addr.arpa.&type=PTR";
+        assertEquals(
+                comparable(whole.monitor().get(reverse)),
+                comparable(part.monitor().get(reverse)));
+        assertEquals(1, part.table().getInteger("services"));
 
         Iterator<String> events = events(part, "/v1/services");
         assertEquals(71, next(events).getJsonArray("services").size());
