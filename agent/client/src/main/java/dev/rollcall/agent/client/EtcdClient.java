@@ -315,6 +315,10 @@ public final class EtcdClient implements Backend {
         singleEndpoint().disconnect();
     }
 
+    Vertx vertx() {
+        return context.owner();
+    }
+
     private EndpointClient singleEndpoint() {
         if (backend instanceof EndpointClient single) {
             return single;

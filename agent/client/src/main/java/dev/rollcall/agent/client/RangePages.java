@@ -6,6 +6,7 @@ import dev.rollcall.storage.api.RangeRequest;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apiguardian.api.API;
 
@@ -13,6 +14,11 @@ import org.apiguardian.api.API;
 @API(status = API.Status.INTERNAL)
 public final class RangePages {
     private static final int MAX_PAGE_KEYS = 1_000;
+
+    /** For how long a page should keep the event loop busy, as far as it has more than {@link #FEW_KEYS}. */
+    private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private static final int FEW_KEYS = 200;
 
     private final RangeScan scan;
     private final RangeRequest.Builder request;
@@ -64,7 +70,7 @@ public final class RangePages {
         });
     }
 
-    /** Reads all further pages, and returns their revision. */
+    /** Reads all further pages, and returns their revision. An exception of the receiver ends the read. */
     public Future<Long> forEach(Consumer<List<KeyValue>> pages) {
         Promise<Long> all = Promise.promise();
         forEach(pages, all);
@@ -72,13 +78,26 @@ public final class RangePages {
     }
 
     private void forEach(Consumer<List<KeyValue>> pages, Promise<Long> all) {
-        next().onFailure(all::fail).onSuccess(page -> {
-            pages.accept(page);
-            if (done) {
-                all.complete(revision());
-            } else {
-                forEach(pages, all);
-            }
-        });
+        next().compose(page -> {
+                    long startNanos = System.nanoTime();
+                    pages.accept(page);
+                    return done
+                            ? Future.<Void>succeededFuture()
+                            : scan.nextTurn().andThen(turn -> fitIntoTurn(page.size(), System.nanoTime() - startNanos));
+                })
+                .onComplete(
+                        turn -> {
+                            if (done) {
+                                all.complete(revision());
+                            } else {
+                                forEach(pages, all);
+                            }
+                        },
+                        all::fail);
+    }
+
+    private void fitIntoTurn(int keys, long tookNanos) {
+        long fitting = Math.max(FEW_KEYS, keys * TURN_NANOS / Math.max(1, tookNanos));
+        request.setLimit(Math.min(request.getLimit(), fitting));
     }
 }

@@ -66,6 +66,14 @@ public final class RangeScan {
                 });
     }
 
+    /**
+     * Completes when the event loop has served its sockets. Netty does not poll them while one task follows another, as the pages of
+     * a store in this process do. A voter would not hear its peers until the end of a long list.
+     */
+    Future<Void> nextTurn() {
+        return client.vertx().timer(1);
+    }
+
     /** Drops the end of a page whose values were larger than expected, because its receiver makes further copies. */
     private static RangeResponse shortened(RangeResponse page) {
         long bytes = 0;

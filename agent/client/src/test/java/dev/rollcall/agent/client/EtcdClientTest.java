@@ -74,6 +74,25 @@ class EtcdClientTest {
         assertEquals(List.of(found), ServerFixture.await(client.list("k")).pairs());
     }
 
+    /** The store of a voter responds within the process, so its pages need no turn of the sockets and timers. */
+    @Test
+    void eventLoopDoesOtherWorkBetweenThePagesOfAList() {
+        for (int i = 0; i < 600; i++) {
+            ServerFixture.await(client.put("k" + i, "v"));
+        }
+        List<String> steps = new CopyOnWriteArrayList<>();
+        RangeScan scan = new RangeScan(new EtcdClient(server.vertx(), backend), false);
+
+        ServerFixture.await(server.vertx()
+                .timer(1)
+                .compose(onLoop -> scan.all(KeyRange.prefix("k"), false, page -> {
+                    steps.add("page");
+                    server.vertx().setTimer(1, id -> steps.add("timer"));
+                })));
+
+        assertEquals(List.of("page", "timer", "page"), steps.stream().limit(3).toList());
+    }
+
     @Test
     void deletesKeysWithTheirLease() {
         Lease lease = ServerFixture.await(client.lease(Duration.ofSeconds(1)));

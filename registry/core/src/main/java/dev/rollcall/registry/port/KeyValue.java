@@ -170,7 +170,7 @@ public interface KeyValue {
      * Lists a prefix in pages, so that it need not fit into memory. A value that is too large to receive may be empty.
      *
      * @param stale whether to read like {@link #listStale}
-     * @param pages receives the pages in order, before the future completes
+     * @param pages receives the pages in order, before the future completes; an exception from it fails the list
      */
     default Future<Scan> scan(String prefix, boolean stale, Consumer<List<Pair>> pages) {
         return (stale ? listStale(prefix) : list(prefix).map(listing -> new StaleListing(listing, 0))).map(all -> {

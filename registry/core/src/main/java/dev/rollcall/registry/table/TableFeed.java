@@ -14,7 +14,9 @@ import dev.rollcall.registry.port.KeyValue.Scan;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,6 +33,8 @@ final class TableFeed implements Currency {
     private static final long STALE_LIST_DELAY_MS = 1_000;
 
     private static final long STALE_LIST_INTERVAL_MS = 5_000;
+    /** The pause after a long list, relative to its duration. The members need their processors to elect a leader. */
+    private static final int PAUSE_FACTOR = 4;
 
     private final EventLoopExecutor loop;
     private final KeyValue store;
@@ -197,8 +201,15 @@ final class TableFeed implements Currency {
         }
         TableModel.Load load = model.load(service, true);
         staleLoad = load;
-        Future<Scan> scan = store.scan(prefix, true, page -> loop.run(() -> add(load, page.stream())));
-        loop.withTimeout(STALE_LIST_TIMEOUT_MS, scan).onComplete(result -> {
+        AtomicInteger pages = new AtomicInteger();
+        Future<Scan> scan = store.scan(prefix, true, page -> {
+            if (load.isCancelled()) {
+                throw new CancellationException("the list is no longer needed");
+            }
+            pages.incrementAndGet();
+            loop.run(() -> add(load, page.stream()));
+        });
+        whilePagesArrive(scan, pages).onComplete(result -> {
             if (closed || confirmed) {
                 load.cancel();
                 return;
@@ -214,8 +225,17 @@ final class TableFeed implements Currency {
             if (service != null || result.failed()) {
                 load.cancel();
             }
-            loop.after(result.succeeded() ? STALE_LIST_INTERVAL_MS : STALE_LIST_DELAY_MS, this::listStale);
+            long tookMs = TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - askedNanos);
+            long intervalMs = Math.max(STALE_LIST_INTERVAL_MS, PAUSE_FACTOR * tookMs);
+            loop.after(result.succeeded() ? intervalMs : STALE_LIST_DELAY_MS, this::listStale);
         });
+    }
+
+    /** Fails a list that makes no progress. That of a large registry can take longer than any fixed time. */
+    private Future<Scan> whilePagesArrive(Future<Scan> scan, AtomicInteger pages) {
+        int before = pages.get();
+        return loop.withTimeout(STALE_LIST_TIMEOUT_MS, scan)
+                .recover(cause -> pages.get() > before ? whilePagesArrive(scan, pages) : Future.failedFuture(cause));
     }
 
     /** Applies a list of one member, unless it is older than the list of the previous member. */

@@ -190,7 +190,7 @@ final class TableModel {
         private TableSpace listedSpace = new TableSpace();
         private SiteDirectory listedDirectory = SiteDirectory.of(directory.configured());
         private long changedBytes;
-        private boolean cancelled;
+        private volatile boolean cancelled;
 
         private Load(@Nullable String service, boolean stale) {
             this.stale = stale;
@@ -223,6 +223,7 @@ final class TableModel {
             confirmed.clear();
         }
 
+        /** Thread-safe. */
         boolean isCancelled() {
             return cancelled;
         }

@@ -2,15 +2,27 @@ package dev.rollcall.registry.table;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.fixture.ManualScheduler;
 import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.port.KeyValue;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -90,6 +102,62 @@ class StaleTableTest {
         Await.value(table.awaitRevision(1, 10_000));
         Await.value(table.awaitRevision(1, 10_000));
         assertEquals(List.of("a", "b"), ids());
+    }
+
+    @Test
+    void loadsAListThatTakesAMinuteAndDoesNotRepeatItAtOnce() {
+        SlowList list = new SlowList();
+
+        for (int i = 0; i < 20; i++) {
+            list.sendPage("i" + i);
+            list.clock.advance(Duration.ofSeconds(3));
+        }
+        list.end.complete(new KeyValue.Scan(store.revision(), 0));
+        list.clock.advance(Duration.ofSeconds(30));
+
+        assertEquals(20, list.reader.snapshot().service("orders").instances().size());
+        assertEquals(1, list.scans.size());
+    }
+
+    @Test
+    void endsAListThatHasStalledAndBeginsAnother() {
+        SlowList list = new SlowList();
+
+        list.sendPage("a");
+        list.clock.advance(Duration.ofSeconds(25));
+
+        assertEquals(2, list.scans.size());
+        assertThrows(CancellationException.class, () -> list.sendPage("b"));
+    }
+
+    /** A table with a manual clock, whose stale lists get their pages from the test. */
+    private final class SlowList {
+        final ManualScheduler clock = new ManualScheduler(HOUR_MS);
+        final List<Consumer<List<KeyValue.Pair>>> scans = new ArrayList<>();
+        final Promise<KeyValue.Scan> end = Promise.promise();
+        final EndpointTable reader;
+
+        @SuppressWarnings("unchecked")
+        SlowList() {
+            InMemoryKeyValue down = new InMemoryKeyValue(vertx, () -> clock::run);
+            down.down(true);
+            KeyValue member = (KeyValue) Proxy.newProxyInstance(
+                    KeyValue.class.getClassLoader(), new Class<?>[] {KeyValue.class}, (proxy, method, arguments) -> {
+                        if (method.getName().equals("scan") && (boolean) arguments[1]) {
+                            scans.add((Consumer<List<KeyValue.Pair>>) arguments[2]);
+                            return end.future();
+                        }
+                        return method.invoke(down, arguments);
+                    });
+            reader = new EndpointTable(new EventLoopExecutor(vertx, clock), member, null, Prober.INTERVAL_MS);
+            reader.start();
+            clock.advance(Duration.ofSeconds(2));
+        }
+
+        void sendPage(String id) {
+            Records.put(store, "orders", id);
+            scans.get(0).accept(List.of(Objects.requireNonNull(store.pair(InstanceRecord.INSTANCES + "orders/" + id))));
+        }
     }
 
     private void startStale(String id) {
