@@ -59,7 +59,7 @@ class SoakIT {
         FILES(1),
         FILE_KIB(4_096);
 
-        /** How much the median of a quarter may exceed that of the one before. */
+        /** How much the mean of a quarter may exceed that of the one before. */
         final long tolerance;
 
         Resource(long tolerance) {
@@ -105,7 +105,7 @@ class SoakIT {
         for (int i = 0; i < agents.size(); i++) {
             String name = NAMES.get(i);
             samples.get(i).forEach((resource, values) -> {
-                if (median(values, 3) > median(values, 2) + resource.tolerance) {
+                if (mean(values, 3) > mean(values, 2) + resource.tolerance) {
                     growing.add(name + " " + resource + " " + values);
                 }
             });
@@ -113,9 +113,10 @@ class SoakIT {
         return growing;
     }
 
-    private static long median(List<Long> values, int quarter) {
+    /** Samples alternate with the compactions, so a median would jump between their two levels. */
+private static double mean(List<Long> values, int quarter) {
         List<Long> part = values.subList(values.size() * quarter / 4, values.size() * (quarter + 1) / 4);
-        return part.stream().sorted().toList().get(part.size() / 2);
+        return part.stream().mapToLong(Long::longValue).average().orElseThrow();
     }
 
     private List<Integer> start() throws Exception {
