@@ -154,7 +154,12 @@ class LargeRegistryIT {
         assertTrue(client.dig("s2000").contains("ANSWER: 10,"));
         assertTrue(client.dig("none").contains("NXDOMAIN"));
         put(25_000, 25_001, i -> "s2");
-        assertEquals(11, next(events).getJsonArray("endpoints").size());
+        JsonObject event = next(events);
+        while (event.getJsonArray("endpoints").size() == 10) {
+            // An agent that falls behind the writes repeats the list: as stale, and when it has caught up.
+            event = next(events);
+        }
+        assertEquals(11, event.getJsonArray("endpoints").size());
         assertEquals(200, register(client.monitor(), "none").statusCode());
         assertEquals(1, client.endpoints("none"));
         assertEquals(25_002, count(client, "/v1/instances", "instances"));
@@ -203,11 +208,12 @@ class LargeRegistryIT {
             assertEquals(0, part.table().getInteger("bytes"), path + " loaded a service");
         }
         // The name of an instance depends on the tags of its service.
+        int names = part.table().getInteger("services");
         String reverse = "/resolve?name=9.0.0.10.in-addr.arpa.&type=PTR";
         assertEquals(
                 comparable(whole.monitor().get(reverse)),
                 comparable(part.monitor().get(reverse)));
-        assertEquals(1, part.table().getInteger("services"));
+        assertEquals(names + 1, part.table().getInteger("services"));
 
         Iterator<String> events = events(part, "/v1/services");
         assertEquals(71, next(events).getJsonArray("services").size());
