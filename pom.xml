@@ -13,11 +13,11 @@
     <module>raft</module>
     <module>storage/api</module>
     <module>storage</module>
-    <module>registry/net</module>
+    <module>registry/common</module>
     <module>registry/client</module>
     <module>registry/resolver</module>
     <module>registry/model</module>
-    <module>registry/core</module>
+    <module>registry/endpoints</module>
     <module>registry</module>
     <module>agent</module>
     <module>sidecar-examples</module>

@@ -13,7 +13,7 @@
 
   <modules>
     <module>base</module>
-    <module>client</module>
+    <module>etcd-client</module>
     <module>grpc</module>
     <module>member</module>
     <module>api</module>

@@ -52,7 +52,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>sidecar-examples may use registry/resolver and registry/net only</message>
+                  <message>sidecar-examples may use registry/resolver and registry/common only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>

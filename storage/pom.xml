@@ -55,7 +55,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>storage may use raft, storage/api, registry/net, protobuf-java, sqlite-jdbc and slf4j-api</message>
+                  <message>storage may use raft, storage/api, registry/common, protobuf-java, sqlite-jdbc and slf4j-api</message>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>

@@ -109,7 +109,7 @@ def projects() -> dict[str, str]:
 
 def class_path() -> str:
     jars = EXAMPLES.glob("grpc/target/rollcall-grpc-example-*[0-9].jar")
-    return ":".join(map(str, [HOME, CHECKOUT / "registry/client/target/classes", CHECKOUT / "registry/net/target/classes", *jars]))
+    return ":".join(map(str, [HOME, CHECKOUT / "registry/client/target/classes", CHECKOUT / "registry/common/target/classes", *jars]))
 
 
 def build() -> None:

@@ -73,7 +73,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/api may use agent/grpc, agent/client and agent/base, but no member</message>
+                  <message>agent/api may use agent/grpc, agent/etcd-client and agent/base, but no member</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>

@@ -99,7 +99,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/base may use storage/api and registry/net only</message>
+                  <message>agent/base may use storage/api and registry/common only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>

@@ -105,7 +105,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/bench may use agent/client, agent/cli, storage/api, registry/model and registry/net only</message>
+                  <message>agent/bench may use agent/etcd-client, agent/cli, storage/api, registry/model and registry/common only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>

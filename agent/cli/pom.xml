@@ -71,7 +71,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/cli may use agent/client, storage/api, registry/model and registry/net only</message>
+                  <message>agent/cli may use agent/etcd-client, storage/api, registry/model and registry/common only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>

@@ -36,7 +36,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>registry/client may use registry/net only, so that it fits into any application</message>
+                  <message>registry/client may use registry/common only, so that it fits into any application</message>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>

@@ -41,7 +41,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>registry/model may use registry/net only</message>
+                  <message>registry/model may use registry/common only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>

@@ -54,7 +54,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>registry/resolver may use registry/client, registry/net, vertx-core and slf4j-api only, because gateways embed this jar</message>
+                  <message>registry/resolver may use registry/client, registry/common, vertx-core and slf4j-api only, because gateways embed this jar</message>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 /** gRPC health checks of a grpc-java server. */
 class GrpcCheckTest {
     private static final File CERTIFICATE = Path.of(
-                    "..", "..", "registry", "core", "src", "test", "resources", "tls", "valid.pem")
+                    "..", "..", "registry", "endpoints", "src", "test", "resources", "tls", "valid.pem")
             .toFile();
 
     private final Vertx vertx = Vertx.vertx();

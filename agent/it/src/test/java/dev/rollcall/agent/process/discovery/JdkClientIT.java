@@ -216,7 +216,7 @@ class JdkClientIT {
     @Test
     void presentsEachFormOfKeyAndReadsReplacedFiles() throws Exception {
         Path certificates =
-                Path.of("../../registry/core/src/test/resources/tls").toAbsolutePath();
+                Path.of("../../registry/endpoints/src/test/resources/tls").toAbsolutePath();
         Path server = certificates.resolve("valid.pem");
         List<String> identities = new ArrayList<>();
         StringBuilder trusted = new StringBuilder();

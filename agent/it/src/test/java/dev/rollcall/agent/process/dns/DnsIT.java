@@ -168,7 +168,7 @@ class DnsIT {
                             .get("/resolve?name=doh")
                             .body()
                             .contains("127.0.0.1"));
-            String pem = Path.of("../../registry/core/src/test/resources/tls/valid.pem")
+            String pem = Path.of("../../registry/endpoints/src/test/resources/tls/valid.pem")
                     .toString();
             HttpClient client = vertx.createHttpClient();
             io.vertx.core.http.HttpServer proxy = vertx.createHttpServer(new HttpServerOptions()

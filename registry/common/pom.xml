@@ -32,7 +32,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>registry/net may use the JDK only</message>
+                  <message>registry/common may use the JDK only</message>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>

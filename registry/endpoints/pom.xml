@@ -3,52 +3,35 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>dev.rollcall</groupId>
-    <artifactId>rollcall-agent-parent</artifactId>
+    <artifactId>rollcall</artifactId>
     <version>0.4.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>rollcall-agent-client</artifactId>
-  <name>Rollcall :: agent :: client</name>
-  <description>An etcd v3 client on Vert.x: endpoints, retries, lease renewal, watches.</description>
+
+  <artifactId>rollcall-registry-core</artifactId>
+  <name>Rollcall :: registry :: core</name>
+  <description>What registrations and lookups stand on: the port to the store, health checks and the endpoint table.</description>
 
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-base</artifactId>
+      <artifactId>rollcall-model</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-net</artifactId>
     </dependency>
     <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-storage-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.google.protobuf</groupId>
-      <artifactId>protobuf-java</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-core</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.vertx</groupId>
-      <artifactId>vertx-grpc-client</artifactId>
-      <exclusions>
-        <exclusion>
-          <!-- Only for messages in JSON -->
-          <groupId>com.google.protobuf</groupId>
-          <artifactId>protobuf-java-util</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>com.google.guava</groupId>
-          <artifactId>guava</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.pcollections</groupId>
+      <artifactId>pcollections</artifactId>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -70,15 +53,14 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/client may use agent/base, storage/api and registry/net only</message>
+                  <message>registry/endpoints may use registry/model and registry/common only</message>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
+                    <include>dev.rollcall:rollcall-model</include>
                     <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-storage-api</include>
-                    <include>dev.rollcall:rollcall-agent-base</include>
                   </includes>
                 </bannedDependencies>
               </rules>
@@ -111,28 +93,13 @@
       </activation>
       <dependencies>
         <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-grpc</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <groupId>ch.qos.logback</groupId>
           <artifactId>logback-classic</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>
-          <groupId>io.vertx</groupId>
-          <artifactId>vertx-junit5</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <groupId>org.junit.jupiter</groupId>
           <artifactId>junit-jupiter</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>com.tngtech.archunit</groupId>
-          <artifactId>archunit-junit5</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>
