@@ -1,6 +1,6 @@
 // Evaluates filters with Consul's own implementation. Its output is what FilterTest compares Rollcall's with:
 //
-//	go run . >../resources/dev/rollcall/agent/catalog/filter/go-bexpr.tsv
+//	go run . >../resources/dev/rollcall/agent/discovery/catalog/filter/go-bexpr.tsv
 //
 // Each line has a filter and, for each of the records, 1 if it passes and 0 if not; or the word error.
 package main

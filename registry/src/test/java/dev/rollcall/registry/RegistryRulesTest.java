@@ -23,6 +23,7 @@ class RegistryRulesTest {
             .resideInAnyPackage(
                     "dev.rollcall.registry..",
                     "dev.rollcall.net..",
+                    "dev.rollcall.common..",
                     "io.vertx.core..",
                     "io.netty..",
                     "org.slf4j..",
@@ -67,6 +68,17 @@ class RegistryRulesTest {
                     "..registry.dns..",
                     "..registry.resolver..",
                     "..registry.port..");
+
+    /** The border of registry/endpoints. Its one write tells the other tables that an operator has confirmed a loss. */
+    @ArchTest
+    static final ArchRule CHECKS_AND_TABLES_REGISTER_NOTHING = noClasses()
+            .that()
+            .resideInAnyPackage("..registry.check..", "..registry.table..", "..registry.mirror..")
+            .and()
+            .doNotHaveSimpleName("LossConfirmation")
+            .should()
+            .accessClassesThat()
+            .haveNameMatching(".*[.]KeyValue[$](Put|Delete)");
 
     /** DNS shares the rules of {@code balance}. The resolver itself is for applications. */
     @ArchTest

@@ -3,7 +3,7 @@ package dev.rollcall.examples;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.balance.EjectionPolicy;
 import dev.rollcall.registry.resolver.RollcallOptions;
 import io.vertx.core.Future;

@@ -1,13 +1,13 @@
 package dev.rollcall.agent;
 
 import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.agent.base.net.HostResolver;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.dns.DnsServer;
 import dev.rollcall.agent.log.Logging;
-import dev.rollcall.agent.metrics.Metrics;
-import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.RegistrationState;

@@ -3,7 +3,7 @@ package dev.rollcall.agent;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.http.gateway.GatewayCases;
+import dev.rollcall.agent.api.http.gateway.GatewayCases;
 import dev.rollcall.agent.process.RealEtcd;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;

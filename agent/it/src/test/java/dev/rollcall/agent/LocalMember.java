@@ -1,20 +1,20 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.api.http.gateway.GatewayRoutes;
+import dev.rollcall.agent.api.rpc.EtcdGrpcService;
+import dev.rollcall.agent.api.rpc.GrpcMetrics;
 import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.flags.ConfigLoader;
-import dev.rollcall.agent.etcd.rpc.EtcdGrpcService;
-import dev.rollcall.agent.etcd.rpc.GrpcMetrics;
 import dev.rollcall.agent.grpc.ClientConnections;
 import dev.rollcall.agent.grpc.ClientMemoryLimiter;
 import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.grpc.GrpcServer;
 import dev.rollcall.agent.grpc.ReadinessGate;
 import dev.rollcall.agent.grpc.ServerTransport;
-import dev.rollcall.agent.http.gateway.GatewayRoutes;
 import dev.rollcall.agent.member.membership.ReplacedAddresses;
 import dev.rollcall.agent.member.membership.StartupProgress;
-import dev.rollcall.agent.metrics.Metrics;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;

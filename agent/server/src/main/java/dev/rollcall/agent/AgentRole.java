@@ -1,9 +1,9 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.api.http.BackendHealth;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.http.BackendHealth;
 import io.vertx.core.Future;
 import java.util.Map;
 import java.util.function.Consumer;

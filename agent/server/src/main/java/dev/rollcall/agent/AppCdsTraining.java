@@ -2,10 +2,10 @@ package dev.rollcall.agent;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import dev.rollcall.agent.base.channel.GrpcChannel;
+import dev.rollcall.agent.base.channel.GrpcClient;
+import dev.rollcall.agent.base.channel.ResponseListener;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.agent.channel.GrpcClient;
-import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.agent.tls.CertificateAuthority;

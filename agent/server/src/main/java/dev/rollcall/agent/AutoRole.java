@@ -1,6 +1,9 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.api.concurrency.ConcurrencyBackend;
 import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -11,7 +14,6 @@ import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.Lease;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.etcd.concurrency.ConcurrencyBackend;
 import dev.rollcall.agent.join.MemberQuery;
 import dev.rollcall.agent.member.api.MemberRemovedException;
 import dev.rollcall.agent.member.api.StartException;
@@ -19,8 +21,6 @@ import dev.rollcall.agent.member.autopilot.AgentOffer;
 import dev.rollcall.agent.member.autopilot.MissingVote;
 import dev.rollcall.agent.member.membership.ReplacedAddresses;
 import dev.rollcall.agent.member.membership.StartupProgress;
-import dev.rollcall.agent.metrics.Metrics;
-import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.storage.api.EtcdError;

@@ -1,12 +1,12 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.base.store.TokenFormats;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.client.AuthenticatedBackend;
-import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
 

@@ -1,6 +1,7 @@
 package dev.rollcall.agent;
 
 import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.agent.base.net.ListenerSet;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.flags.Flag;
 import dev.rollcall.agent.grpc.ClientConnections;
@@ -9,7 +10,6 @@ import dev.rollcall.agent.grpc.ReadinessGate;
 import dev.rollcall.agent.grpc.ServerTls;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.membership.ReplacedAddresses;
-import dev.rollcall.agent.net.ListenerSet;
 import dev.rollcall.agent.runtime.UnixSocket;
 import dev.rollcall.agent.tls.CertificateNames;
 import dev.rollcall.agent.tls.TlsCredentials;

@@ -1,5 +1,7 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.api.concurrency.ConcurrencyBackend;
+import dev.rollcall.agent.api.http.StoreErrors;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
@@ -9,8 +11,6 @@ import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.etcd.concurrency.ConcurrencyBackend;
-import dev.rollcall.agent.http.StoreErrors;
 import dev.rollcall.agent.join.MemberDiscovery;
 import dev.rollcall.agent.join.StoreGuard;
 import dev.rollcall.agent.join.UpstreamAddress;

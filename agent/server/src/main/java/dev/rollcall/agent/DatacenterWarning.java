@@ -1,7 +1,7 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.api.http.request.VoterClient;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.table.EndpointTable;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent;
 
-import dev.rollcall.agent.http.StoreErrors;
+import dev.rollcall.agent.api.http.StoreErrors;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;

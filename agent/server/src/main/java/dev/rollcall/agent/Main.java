@@ -12,7 +12,7 @@ import dev.rollcall.agent.config.flags.FlagHelp;
 import dev.rollcall.agent.log.Logging;
 import dev.rollcall.agent.runtime.NativeLibraries;
 import dev.rollcall.agent.runtime.UndecodedText;
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

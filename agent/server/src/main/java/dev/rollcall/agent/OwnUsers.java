@@ -1,17 +1,17 @@
 package dev.rollcall.agent;
 
-import dev.rollcall.agent.access.AgentUsers;
-import dev.rollcall.agent.access.AuthenticationState;
-import dev.rollcall.agent.access.EitherUser;
-import dev.rollcall.agent.access.TokenBackend;
-import dev.rollcall.agent.access.UnaryInterceptor;
+import dev.rollcall.agent.base.store.TokenFormats;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.http.consul.kv.KvRoutes;
-import dev.rollcall.agent.store.TokenFormats;
+import dev.rollcall.agent.consul.http.kv.KvRoutes;
+import dev.rollcall.agent.discovery.access.AgentUsers;
+import dev.rollcall.agent.discovery.access.AuthenticationState;
+import dev.rollcall.agent.discovery.access.EitherUser;
+import dev.rollcall.agent.discovery.access.TokenBackend;
+import dev.rollcall.agent.discovery.access.UnaryInterceptor;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
 import java.util.List;

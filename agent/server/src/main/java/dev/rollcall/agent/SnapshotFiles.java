@@ -2,11 +2,11 @@ package dev.rollcall.agent;
 
 import dev.rollcall.agent.base.Booleans;
 import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.store.TokenFormats;
 import dev.rollcall.agent.config.flags.RestoreFlags;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.membership.InitialCluster;
-import dev.rollcall.agent.store.TokenFormats;
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
 import dev.rollcall.storage.etcd.Progress;
 import dev.rollcall.storage.sqlite.DataDirectoryException;

@@ -1,12 +1,12 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.api.http.StatusProbe;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EndpointClient;
-import dev.rollcall.agent.http.StatusProbe;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;

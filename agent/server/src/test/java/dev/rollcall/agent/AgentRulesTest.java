@@ -72,30 +72,32 @@ class AgentRulesTest {
     @ArchTest
     static final ArchRule MEMBER_DOES_NOT_DEPEND_ON_APIS = noClasses()
             .that()
-            .resideInAnyPackage(AGENT + "member..", AGENT + "peer..")
+            .resideInAPackage(AGENT + "member..")
+            .and()
+            .resideOutsideOfPackage(AGENT + "member.etcd..")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(
                     AGENT + "grpc..",
                     AGENT + "client..",
-                    AGENT + "etcd..",
+                    AGENT + "member.etcd..",
+                    AGENT + "api..",
                     AGENT + "http..",
                     AGENT + "dns..",
-                    AGENT + "catalog..");
+                    AGENT + "discovery.catalog..");
 
     @ArchTest
     static final ArchRule ETCD_SERVICES_USE_THE_INTERFACES_OF_A_MEMBER = noClasses()
             .that()
-            .resideInAPackage(AGENT + "etcd..")
+            .resideInAPackage(AGENT + "member.etcd..")
             .should()
-            .dependOnClassesThat(
-                    resideInAPackage(AGENT + "member..").and(not(resideInAPackage(AGENT + "member.api.."))));
+            .dependOnClassesThat(resideInAPackage(AGENT + "member..")
+                    .and(not(resideInAPackage(AGENT + "member.api..").or(resideInAPackage(AGENT + "member.etcd..")))));
 
     @ArchTest
     static final ArchRule SIMULATED_CLASSES_USE_THE_RUNTIME = noClasses()
             .that()
-            .haveNameMatching(
-                    ".*[.]agent[.](member[.](consensus|lease|apply[.]ApplyLoop)|etcd[.](?!auth|concurrency|rpc)).*")
+            .haveNameMatching(".*[.]agent[.]member[.](consensus|lease|apply[.]ApplyLoop|etcd[.](?!auth)).*")
             .should()
             .callMethod(System.class, "nanoTime")
             .orShould()
@@ -110,16 +112,15 @@ class AgentRulesTest {
             .resideInAnyPackage(
                     AGENT + "http.discovery..",
                     AGENT + "http.history..",
-                    AGENT + "http.consul..",
+                    AGENT + "consul.http..",
                     AGENT + "dns..",
                     AGENT + "xds..",
-                    AGENT + "catalog..",
+                    AGENT + "discovery.catalog..",
                     AGENT + "keyvalue..")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(
                     AGENT + "member..",
-                    AGENT + "peer..",
                     "dev.rollcall.storage.apply..",
                     "dev.rollcall.storage.mvcc..",
                     "dev.rollcall.storage.sqlite..",
@@ -129,11 +130,11 @@ class AgentRulesTest {
     static final ArchRule DISCOVERY_KNOWS_NO_HTTP_SERVER = noClasses()
             .that()
             .resideInAnyPackage(
-                    AGENT + "access..",
-                    AGENT + "catalog..",
-                    AGENT + "definition..",
+                    AGENT + "discovery.access..",
+                    AGENT + "discovery.catalog..",
+                    AGENT + "discovery.definition..",
                     AGENT + "keyvalue..",
-                    AGENT + "registration..")
+                    AGENT + "discovery.registration..")
             .should()
             .dependOnClassesThat()
             .haveNameMatching("io[.]vertx[.](ext[.]web[.]|core[.]http[.]HttpServer).*");
@@ -158,10 +159,10 @@ class AgentRulesTest {
     @ArchTest
     static final ArchRule HAZELCAST_STAYS_IN_ONE_PACKAGE = noClasses()
             .that()
-            .resideOutsideOfPackage(AGENT + "catalog.hazelcast..")
+            .resideOutsideOfPackage(AGENT + "discovery.catalog.hazelcast..")
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage("com.hazelcast..", AGENT + "catalog.hazelcast..")
+            .resideInAnyPackage("com.hazelcast..", AGENT + "discovery.catalog.hazelcast..")
             .because("only IndexLoader finds Hazelcast in an installation");
 
     @ArchTest
@@ -175,13 +176,13 @@ class AgentRulesTest {
     @ArchTest
     static final ArchRule FILTERS_ARE_PURE = classes()
             .that()
-            .resideInAPackage(AGENT + "catalog.filter..")
+            .resideInAPackage(AGENT + "discovery.catalog.filter..")
             .should()
             .onlyDependOnClassesThat()
             .resideInAnyPackage(
-                    AGENT + "catalog.filter..",
+                    AGENT + "discovery.catalog.filter..",
                     "dev.rollcall.registry.model..",
-                    "dev.rollcall.net.text..",
+                    "dev.rollcall.common.text..",
                     "com.google.re2j..",
                     "java.lang..",
                     "java.util..",
@@ -191,8 +192,7 @@ class AgentRulesTest {
     @ArchTest
     static final ArchRule ONLY_THE_CATALOG_KNOWS_ALL_SERVICES = noClasses()
             .that()
-            .resideInAnyPackage(
-                    AGENT + "http..", AGENT + "dns..", AGENT + "consul..", AGENT + "page..", AGENT + "xds..")
+            .resideInAnyPackage(AGENT + "http..", AGENT + "dns..", AGENT + "consul..", AGENT + "api..", AGENT + "xds..")
             .should()
             .dependOnClassesThat()
             .belongToAnyOf(TableSnapshot.class)
@@ -204,10 +204,11 @@ class AgentRulesTest {
     @ArchTest
     static final ArchRule KEYS_AND_SESSIONS_KNOW_NO_HTTP = noClasses()
             .that()
-            .resideInAPackage(AGENT + "consul..")
+            .resideInAnyPackage(AGENT + "consul", AGENT + "consul.txn")
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage(AGENT + "http..", "io.vertx.core.http..", "io.vertx.ext.web..");
+            .resideInAnyPackage(
+                    AGENT + "api.http..", AGENT + "consul.http..", "io.vertx.core.http..", "io.vertx.ext.web..");
 
     @ArchTest
     static final ArchRule GRPC_KNOWS_NO_ETCD = noClasses()

@@ -3,11 +3,11 @@ package dev.rollcall.agent;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.api.rpc.ApiFixture;
+import dev.rollcall.agent.api.rpc.MemoryBackend;
+import dev.rollcall.agent.api.rpc.ServerFixture;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.etcd.rpc.ApiFixture;
-import dev.rollcall.agent.etcd.rpc.MemoryBackend;
-import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

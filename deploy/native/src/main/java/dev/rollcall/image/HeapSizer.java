@@ -1,6 +1,6 @@
 package dev.rollcall.image;
 
-import dev.rollcall.net.heap.PauseLimit;
+import dev.rollcall.common.heap.PauseLimit;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.ref.Reference;

@@ -1,12 +1,12 @@
 package dev.rollcall.image;
 
 import dev.rollcall.agent.Main;
+import dev.rollcall.agent.api.http.DiagnosticsRoutes;
 import dev.rollcall.agent.base.Signals;
-import dev.rollcall.agent.http.DiagnosticsRoutes;
+import dev.rollcall.common.platform.SystemAuthorities;
+import dev.rollcall.common.text.PlainText;
+import dev.rollcall.common.text.TextFile;
 import dev.rollcall.image.Invocation.Role;
-import dev.rollcall.net.platform.SystemAuthorities;
-import dev.rollcall.net.text.PlainText;
-import dev.rollcall.net.text.TextFile;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;

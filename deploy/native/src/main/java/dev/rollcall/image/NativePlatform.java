@@ -1,6 +1,6 @@
 package dev.rollcall.image;
 
-import dev.rollcall.net.platform.Platform;
+import dev.rollcall.common.platform.Platform;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.rollcall.image;
 
-import dev.rollcall.net.platform.Platform.Tool;
+import dev.rollcall.common.platform.Platform.Tool;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -1,9 +1,9 @@
 package dev.rollcall.client;
 
 import dev.rollcall.client.wire.JsonMap;
+import dev.rollcall.common.text.HostNames;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.net.Authority;
-import dev.rollcall.net.text.HostNames;
-import dev.rollcall.net.text.Labels;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

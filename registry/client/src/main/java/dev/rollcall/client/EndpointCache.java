@@ -1,8 +1,8 @@
 package dev.rollcall.client;
 
 import dev.rollcall.client.wire.Daemons;
-import dev.rollcall.net.file.AtomicFile;
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.file.AtomicFile;
+import dev.rollcall.common.text.Labels;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.DirectoryStream;

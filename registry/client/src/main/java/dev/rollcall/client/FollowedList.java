@@ -2,7 +2,7 @@ package dev.rollcall.client;
 
 import dev.rollcall.client.wire.KnownList;
 import dev.rollcall.client.wire.Listing;
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Objects;

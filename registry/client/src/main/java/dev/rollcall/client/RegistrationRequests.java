@@ -2,7 +2,7 @@ package dev.rollcall.client;
 
 import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.client.wire.HttpAgent.Response;
-import dev.rollcall.net.registration.AgentRegistration;
+import dev.rollcall.common.registration.AgentRegistration;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Map;

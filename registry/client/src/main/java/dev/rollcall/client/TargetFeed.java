@@ -2,7 +2,7 @@ package dev.rollcall.client;
 
 import dev.rollcall.client.wire.EventStream;
 import dev.rollcall.client.wire.Listing;
-import dev.rollcall.net.text.TargetText;
+import dev.rollcall.common.text.TargetText;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Objects;

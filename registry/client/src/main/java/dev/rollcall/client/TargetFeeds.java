@@ -4,7 +4,7 @@ import dev.rollcall.client.wire.EventStream;
 import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.client.wire.ListFeed;
 import dev.rollcall.client.wire.Listing;
-import dev.rollcall.net.text.TargetText;
+import dev.rollcall.common.text.TargetText;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Comparator;

@@ -1,6 +1,6 @@
 package dev.rollcall.net;
 
-import dev.rollcall.net.text.HostNames;
+import dev.rollcall.common.text.HostNames;
 
 /**
  * A host and an optional port, as in a URL or a Host header. Source: RFC 3986, section 3.2.

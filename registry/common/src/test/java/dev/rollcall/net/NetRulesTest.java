@@ -8,7 +8,9 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
 /** Checks the dependency rules of this module. */
-@AnalyzeClasses(packages = "dev.rollcall.net", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(
+        packages = {"dev.rollcall.net", "dev.rollcall.common"},
+        importOptions = ImportOption.DoNotIncludeTests.class)
 class NetRulesTest {
     @ArchTest
     static final ArchRule NO_PACKAGE_CYCLES =

@@ -1,6 +1,6 @@
 package dev.rollcall.spring;
 
-import dev.rollcall.net.registration.AgentRegistration;
+import dev.rollcall.common.registration.AgentRegistration;
 import java.net.URI;
 import java.util.Map;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package dev.rollcall.spring;
 
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.text.Labels;
 import java.util.regex.Pattern;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;

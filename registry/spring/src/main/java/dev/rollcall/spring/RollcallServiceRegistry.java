@@ -2,7 +2,7 @@ package dev.rollcall.spring;
 
 import dev.rollcall.client.Instance;
 import dev.rollcall.client.Rollcall;
-import dev.rollcall.net.registration.AgentRegistration;
+import dev.rollcall.common.registration.AgentRegistration;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.agents;
 
-import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.agents.Nodes.Agent;
 import dev.rollcall.registry.agents.Nodes.Host;
 import dev.rollcall.registry.agents.Nodes.Server;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.dns;
 
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.text.Labels;
 
 /**
  * Derives the DNS labels that the registry requires from names and ids of Consul clients, which may contain any

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.dns;
 
-import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.common.heap.HeapShares;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.dns;
 
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Target;

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.dns;
 
-import dev.rollcall.net.heap.HeapShares;
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.ServiceView;

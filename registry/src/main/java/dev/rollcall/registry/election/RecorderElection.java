@@ -1,7 +1,7 @@
 package dev.rollcall.registry.election;
 
+import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.net.Backoff;
-import dev.rollcall.net.store.KeyMirror;
 import dev.rollcall.registry.local.RenewedLease;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;

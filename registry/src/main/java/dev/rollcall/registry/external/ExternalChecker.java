@@ -1,7 +1,7 @@
 package dev.rollcall.registry.external;
 
-import dev.rollcall.net.store.KeyMirror;
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.store.KeyMirror;
+import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.local.ExternalRegistration;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.LocalServices;

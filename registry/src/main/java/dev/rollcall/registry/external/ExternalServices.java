@@ -1,6 +1,6 @@
 package dev.rollcall.registry.external;
 
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.RequestFailedException;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.history;
 
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.model.Instance;
 import java.util.List;
 import java.util.Objects;

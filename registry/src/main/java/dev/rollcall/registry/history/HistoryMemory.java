@@ -1,6 +1,6 @@
 package dev.rollcall.registry.history;
 
-import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.common.heap.HeapShares;
 
 /** Limits of what the history holds in memory, because any client can write any number of keys. */
 final class HistoryMemory {

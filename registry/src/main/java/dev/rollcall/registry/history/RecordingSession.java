@@ -1,6 +1,6 @@
 package dev.rollcall.registry.history;
 
-import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.history.HistoryLoader.Loaded;
 import dev.rollcall.registry.history.InstanceTracker.Observed;
 import dev.rollcall.registry.loop.EventLoopExecutor;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.imports;
 
-import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.imports.ImportWriter.Write;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;

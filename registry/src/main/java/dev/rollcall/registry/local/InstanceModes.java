@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.check.ReportedStatus;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.net.file.PrivateFiles;
+import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.registry.local.SavedServices.Change;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.LeaseSource;
 import dev.rollcall.registry.port.KeyValue;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.check.HealthChecks;
 import dev.rollcall.registry.loop.EventLoopExecutor;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.agents.AgentList;
 import dev.rollcall.registry.agents.AgentRecord;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.net.store.RetryQueue;
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.store.RetryQueue;
+import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.check.HealthChecks;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.check.ReportedStatus;

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.net.file.AtomicFile;
-import dev.rollcall.net.file.PrivateFiles;
+import dev.rollcall.common.file.AtomicFile;
+import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.InvalidServiceException;
 import io.vertx.core.Future;

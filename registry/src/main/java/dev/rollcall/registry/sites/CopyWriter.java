@@ -1,8 +1,8 @@
 package dev.rollcall.registry.sites;
 
+import dev.rollcall.common.store.KeyMirror;
+import dev.rollcall.common.text.Sha256;
 import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.net.store.KeyMirror;
-import dev.rollcall.net.text.Sha256;
 import dev.rollcall.registry.imports.ReconcileQueue;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.sites;
 
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.LinkState.Phase;

@@ -1,7 +1,7 @@
 package dev.rollcall.examples.demo;
 
+import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.examples.Flags;
-import dev.rollcall.net.file.PrivateFiles;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;

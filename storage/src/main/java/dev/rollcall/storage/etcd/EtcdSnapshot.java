@@ -1,6 +1,6 @@
 package dev.rollcall.storage.etcd;
 
-import dev.rollcall.net.text.Sha256;
+import dev.rollcall.common.text.Sha256;
 import dev.rollcall.storage.row.AuthRow;
 import dev.rollcall.storage.row.KvRow;
 import dev.rollcall.storage.row.LeaseRow;

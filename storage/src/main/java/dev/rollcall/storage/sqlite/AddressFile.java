@@ -1,6 +1,6 @@
 package dev.rollcall.storage.sqlite;
 
-import dev.rollcall.net.file.AtomicFile;
+import dev.rollcall.common.file.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package dev.rollcall.storage.sqlite;
 
-import dev.rollcall.net.file.PrivateFiles;
+import dev.rollcall.common.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;

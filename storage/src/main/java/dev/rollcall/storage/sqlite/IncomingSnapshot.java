@@ -1,7 +1,7 @@
 package dev.rollcall.storage.sqlite;
 
-import dev.rollcall.net.file.AtomicFile;
-import dev.rollcall.net.file.PrivateFiles;
+import dev.rollcall.common.file.AtomicFile;
+import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.raft.codec.MessageCodec;
 import dev.rollcall.raft.core.Message;
 import dev.rollcall.raft.core.SnapshotMeta;

@@ -1,6 +1,6 @@
 package dev.rollcall.storage.sqlite;
 
-import dev.rollcall.net.file.PrivateFiles;
+import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.raft.core.HardState;
 import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.raft.core.TermRun;

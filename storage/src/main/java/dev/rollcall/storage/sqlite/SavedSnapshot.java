@@ -1,7 +1,7 @@
 package dev.rollcall.storage.sqlite;
 
-import dev.rollcall.net.file.PrivateFiles;
-import dev.rollcall.net.text.Sha256;
+import dev.rollcall.common.file.PrivateFiles;
+import dev.rollcall.common.text.Sha256;
 import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
 import dev.rollcall.storage.etcd.Progress;

@@ -1,6 +1,6 @@
 package dev.rollcall.storage.sqlite;
 
-import dev.rollcall.net.file.PrivateFiles;
+import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.member.MemberTable;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.base;
 
-import dev.rollcall.net.platform.Platform;
+import dev.rollcall.common.platform.Platform;
 import java.io.File;
 import java.net.MalformedURLException;
 import java.net.URI;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.base;
 
+import dev.rollcall.common.text.HostNames;
 import dev.rollcall.net.Authority;
-import dev.rollcall.net.text.HostNames;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;

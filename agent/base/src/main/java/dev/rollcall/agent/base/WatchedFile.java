@@ -1,6 +1,6 @@
 package dev.rollcall.agent.base;
 
-import dev.rollcall.net.text.TextFile;
+import dev.rollcall.common.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

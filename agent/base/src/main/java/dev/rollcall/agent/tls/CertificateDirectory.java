@@ -3,7 +3,7 @@ package dev.rollcall.agent.tls;
 import dev.rollcall.agent.tls.CertificateAuthority.Issued;
 import dev.rollcall.agent.tls.CertificateAuthority.Use;
 import dev.rollcall.agent.tls.CertificateAuthority.Validity;
-import dev.rollcall.net.file.AtomicFile;
+import dev.rollcall.common.file.AtomicFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

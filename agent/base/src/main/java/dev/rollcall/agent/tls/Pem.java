@@ -1,6 +1,6 @@
 package dev.rollcall.agent.tls;
 
-import dev.rollcall.net.text.TextFile;
+import dev.rollcall.common.text.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.tls;
 
-import dev.rollcall.net.text.TextFile;
+import dev.rollcall.common.text.TextFile;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.NotSslRecordException;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.tls;
 
-import dev.rollcall.net.platform.SystemAuthorities;
+import dev.rollcall.common.platform.SystemAuthorities;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;

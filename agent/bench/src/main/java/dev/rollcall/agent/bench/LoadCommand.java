@@ -1,12 +1,12 @@
 package dev.rollcall.agent.bench;
 
+import dev.rollcall.agent.base.channel.GrpcClient;
 import dev.rollcall.agent.bench.load.ConnectionPool;
 import dev.rollcall.agent.bench.load.KeyedRequests;
 import dev.rollcall.agent.bench.load.Load;
 import dev.rollcall.agent.bench.load.LoadOptions;
 import dev.rollcall.agent.bench.load.LoadResult;
 import dev.rollcall.agent.bench.load.ProgressBar;
-import dev.rollcall.agent.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.cli.RemoteCommand;
 import dev.rollcall.agent.client.Endpoint;

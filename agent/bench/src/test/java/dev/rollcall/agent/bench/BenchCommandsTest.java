@@ -3,11 +3,11 @@ package dev.rollcall.agent.bench;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.api.rpc.ApiFixture;
+import dev.rollcall.agent.api.rpc.MemoryBackend;
+import dev.rollcall.agent.api.rpc.ServerFixture;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.cli.Commands;
-import dev.rollcall.agent.etcd.rpc.ApiFixture;
-import dev.rollcall.agent.etcd.rpc.MemoryBackend;
-import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;

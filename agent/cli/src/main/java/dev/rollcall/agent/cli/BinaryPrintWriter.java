@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;

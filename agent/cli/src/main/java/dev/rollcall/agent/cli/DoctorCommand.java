@@ -7,7 +7,7 @@ import dev.rollcall.agent.cli.doctor.CheckOutcome;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
 import dev.rollcall.agent.cli.doctor.Forecast;
 import dev.rollcall.agent.cli.doctor.UpgradeGate;
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.PrintWriter;

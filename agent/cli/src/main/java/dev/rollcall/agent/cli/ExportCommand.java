@@ -7,7 +7,7 @@ import dev.rollcall.agent.cli.migrate.EtcdExport;
 import dev.rollcall.agent.cli.migrate.EtcdStore;
 import dev.rollcall.agent.cli.migrate.Messages;
 import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

@@ -4,7 +4,7 @@ import dev.rollcall.agent.cli.run.Launcher;
 import dev.rollcall.agent.cli.run.Registration;
 import dev.rollcall.client.wire.Daemons;
 import dev.rollcall.client.wire.Heartbeat;
-import dev.rollcall.net.registration.AgentRegistration;
+import dev.rollcall.common.registration.AgentRegistration;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.Json;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.base.Values;
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberAddRequest;
 import dev.rollcall.storage.api.MemberAddResponse;

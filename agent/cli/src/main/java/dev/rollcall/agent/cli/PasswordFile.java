@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.store.TokenFormats;
-import dev.rollcall.net.file.PrivateFiles;
-import dev.rollcall.net.text.TextFile;
+import dev.rollcall.agent.base.store.TokenFormats;
+import dev.rollcall.common.file.PrivateFiles;
+import dev.rollcall.common.text.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;

@@ -1,10 +1,10 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.base.net.HostName;
 import dev.rollcall.agent.cli.help.Suggestions;
 import dev.rollcall.agent.cli.run.OwnAgent;
 import dev.rollcall.agent.cli.run.Registration;
 import dev.rollcall.agent.cli.run.Supervisor;
-import dev.rollcall.agent.net.HostName;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.net.file.AtomicFile;
-import dev.rollcall.net.text.Sha256;
+import dev.rollcall.common.file.AtomicFile;
+import dev.rollcall.common.text.Sha256;
 import dev.rollcall.storage.api.SnapshotRequest;
 import dev.rollcall.storage.api.SnapshotResponse;
 import io.vertx.core.json.JsonObject;

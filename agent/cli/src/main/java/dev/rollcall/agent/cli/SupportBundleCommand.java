@@ -5,7 +5,7 @@ import dev.rollcall.agent.cli.doctor.CheckOutcome;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
 import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.net.file.PrivateFiles;
+import dev.rollcall.common.file.PrivateFiles;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -1,11 +1,11 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.base.Signals;
+import dev.rollcall.agent.base.net.HostResolver;
 import dev.rollcall.agent.cli.template.Feeds;
 import dev.rollcall.agent.cli.template.OutputFile;
 import dev.rollcall.agent.cli.template.Updater;
 import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.net.HostResolver;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.net.Authority;
-import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.model.Target;
 import io.netty.util.NetUtil;
 import io.vertx.core.json.JsonArray;

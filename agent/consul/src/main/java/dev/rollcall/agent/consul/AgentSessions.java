@@ -1,11 +1,11 @@
 package dev.rollcall.agent.consul;
 
+import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.consul.RefusedOperation.Kind;
-import dev.rollcall.agent.store.ContextLoop;
-import dev.rollcall.net.store.LeaseKeeper;
+import dev.rollcall.agent.discovery.catalog.Catalog;
+import dev.rollcall.common.store.LeaseKeeper;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;

@@ -1,11 +1,11 @@
 package dev.rollcall.agent.consul;
 
+import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.EtcdSource;
 import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.store.ContextLoop;
-import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.api.rpc.ApiFixture;
+import dev.rollcall.agent.api.rpc.MemoryBackend;
+import dev.rollcall.agent.api.rpc.ServerFixture;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.etcd.rpc.ApiFixture;
-import dev.rollcall.agent.etcd.rpc.MemoryBackend;
-import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

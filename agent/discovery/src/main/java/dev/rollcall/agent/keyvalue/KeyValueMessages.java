@@ -1,9 +1,9 @@
 package dev.rollcall.agent.keyvalue;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.base.store.StoreIds;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.TxnParts;
-import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.PutRequest;

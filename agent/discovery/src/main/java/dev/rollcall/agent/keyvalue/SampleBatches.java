@@ -1,8 +1,8 @@
 package dev.rollcall.agent.keyvalue;
 
+import dev.rollcall.agent.base.store.StoreIds;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.RangeRequest;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.dns;
 
-import dev.rollcall.agent.http.AllowedMethods;
-import dev.rollcall.agent.http.Bodies;
-import dev.rollcall.agent.http.Problem;
+import dev.rollcall.agent.api.http.AllowedMethods;
+import dev.rollcall.agent.api.http.Bodies;
+import dev.rollcall.agent.api.http.Problem;
 import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.dns.DnsResponse;
 import io.netty.buffer.ByteBufUtil;

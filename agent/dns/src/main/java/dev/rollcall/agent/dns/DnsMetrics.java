@@ -1,8 +1,8 @@
 package dev.rollcall.agent.dns;
 
-import dev.rollcall.agent.metrics.Counter;
-import dev.rollcall.agent.metrics.Histogram;
-import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.agent.base.metrics.Counter;
+import dev.rollcall.agent.base.metrics.Histogram;
+import dev.rollcall.agent.base.metrics.Metrics;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import java.util.Locale;

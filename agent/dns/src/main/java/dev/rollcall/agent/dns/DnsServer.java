@@ -1,9 +1,9 @@
 package dev.rollcall.agent.dns;
 
-import dev.rollcall.agent.metrics.Metrics;
-import dev.rollcall.agent.net.HostAddress;
-import dev.rollcall.agent.net.ListenerSet;
-import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.agent.base.net.HostAddress;
+import dev.rollcall.agent.base.net.ListenerSet;
+import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.registry.dns.DnsCatalog;
 import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.dns.DnsResolver;

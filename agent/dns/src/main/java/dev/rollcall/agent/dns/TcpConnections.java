@@ -1,7 +1,7 @@
 package dev.rollcall.agent.dns;
 
-import dev.rollcall.agent.metrics.Counter;
-import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.agent.base.metrics.Counter;
+import dev.rollcall.agent.base.metrics.Metrics;
 import io.netty.channel.Channel;
 import java.util.LinkedHashSet;
 import java.util.Set;

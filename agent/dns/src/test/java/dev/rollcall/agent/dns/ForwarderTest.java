@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.HostPort;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.store.ContextLoop;
+import dev.rollcall.agent.base.store.ContextLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpConnection;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.channel.Target;
-import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.agent.base.channel.Target;
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.net.Authority;
 import java.util.Arrays;
 import java.util.List;

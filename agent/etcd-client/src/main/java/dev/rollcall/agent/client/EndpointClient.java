@@ -1,14 +1,14 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.store.ContextLoop;
+import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.common.store.RunningTimeTimer;
 import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.net.heap.HeapShares;
-import dev.rollcall.net.store.RunningTimeTimer;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Context;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.net.HostResolver;
-import dev.rollcall.agent.store.ContextLoop;
-import dev.rollcall.net.store.ConnectionRace;
+import dev.rollcall.agent.base.net.HostResolver;
+import dev.rollcall.agent.base.store.ContextLoop;
+import dev.rollcall.common.store.ConnectionRace;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

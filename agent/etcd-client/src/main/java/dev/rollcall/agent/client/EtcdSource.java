@@ -1,11 +1,11 @@
 package dev.rollcall.agent.client;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.base.store.PrivateField;
+import dev.rollcall.agent.base.store.StoreIds;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.store.PrivateField;
-import dev.rollcall.agent.store.StoreIds;
-import dev.rollcall.net.store.HistoryLostException;
-import dev.rollcall.net.store.KeySource;
+import dev.rollcall.common.store.HistoryLostException;
+import dev.rollcall.common.store.KeySource;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.net.store.EventLoop;
-import dev.rollcall.net.store.LeaseKeeper;
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.LeaseKeeper;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 

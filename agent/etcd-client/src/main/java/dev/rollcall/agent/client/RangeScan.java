@@ -2,8 +2,8 @@ package dev.rollcall.agent.client;
 
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.net.heap.HeapShares;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.KeyValue;

@@ -1,12 +1,12 @@
 package dev.rollcall.agent.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.store.StoreIds;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.net.store.EventLoop;
-import dev.rollcall.net.store.KeyMirror;
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Event;
 import io.vertx.core.Future;

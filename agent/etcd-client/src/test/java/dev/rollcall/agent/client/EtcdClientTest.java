@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.api.rpc.MemoryBackend;
+import dev.rollcall.agent.api.rpc.ServerFixture;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.etcd.rpc.MemoryBackend;
-import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;

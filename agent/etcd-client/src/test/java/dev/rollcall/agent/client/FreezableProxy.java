@@ -1,6 +1,6 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.etcd.rpc.ServerFixture;
+import dev.rollcall.agent.api.rpc.ServerFixture;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
+import dev.rollcall.agent.api.rpc.MemoryBackend;
+import dev.rollcall.agent.api.rpc.MemoryStore;
+import dev.rollcall.agent.api.rpc.RecordedResponses;
+import dev.rollcall.agent.api.rpc.ServerFixture;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.etcd.rpc.MemoryBackend;
-import dev.rollcall.agent.etcd.rpc.MemoryStore;
-import dev.rollcall.agent.etcd.rpc.RecordedResponses;
-import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseGrantResponse;

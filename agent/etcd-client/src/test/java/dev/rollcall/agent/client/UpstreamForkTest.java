@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import dev.rollcall.agent.api.rpc.MemoryBackend;
+import dev.rollcall.agent.api.rpc.ServerFixture;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.etcd.rpc.MemoryBackend;
-import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;

@@ -8,13 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.rollcall.agent.api.rpc.MemoryBackend;
+import dev.rollcall.agent.api.rpc.MemoryStore;
+import dev.rollcall.agent.api.rpc.RecordedResponses;
+import dev.rollcall.agent.api.rpc.ServerFixture;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.etcd.rpc.MemoryBackend;
-import dev.rollcall.agent.etcd.rpc.MemoryStore;
-import dev.rollcall.agent.etcd.rpc.RecordedResponses;
-import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.grpc.GrpcServer;
 import dev.rollcall.registry.fixture.FreePorts;

@@ -11,9 +11,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.agent.channel.GrpcClient;
-import dev.rollcall.agent.channel.Target;
+import dev.rollcall.agent.base.channel.GrpcChannel;
+import dev.rollcall.agent.base.channel.GrpcClient;
+import dev.rollcall.agent.base.channel.Target;
 import dev.rollcall.registry.fixture.GrpcMessages;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Future;

@@ -17,7 +17,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import dev.rollcall.agent.channel.FrameChannel;
+import dev.rollcall.agent.base.channel.FrameChannel;
 import dev.rollcall.registry.fixture.GrpcMessages;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.embedded.EmbeddedChannel;

@@ -5,8 +5,8 @@ import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
 import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
 import static io.netty.handler.codec.http2.Http2FrameTypes.GO_AWAY;
 
-import dev.rollcall.agent.channel.FrameChannel;
-import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.base.channel.FrameChannel;
+import dev.rollcall.agent.base.channel.GrpcChannel;
 import dev.rollcall.registry.fixture.GrpcMessages;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.grpc;
 
-import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.agent.channel.ResponseListener;
+import dev.rollcall.agent.base.channel.GrpcChannel;
+import dev.rollcall.agent.base.channel.ResponseListener;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.GrpcMessages;
 import io.netty.buffer.ByteBuf;

@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.api.rpc.ApiFixture;
+import dev.rollcall.agent.api.rpc.ServerFixture;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.agent.etcd.rpc.ApiFixture;
-import dev.rollcall.agent.etcd.rpc.ServerFixture;
 import dev.rollcall.agent.process.RealEtcd;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.port.KeyValue;

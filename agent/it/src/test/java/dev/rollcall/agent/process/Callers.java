@@ -2,7 +2,7 @@ package dev.rollcall.agent.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;
 import dev.rollcall.registry.fixture.Await;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.process;
 
-import dev.rollcall.net.file.AtomicFile;
+import dev.rollcall.common.file.AtomicFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;

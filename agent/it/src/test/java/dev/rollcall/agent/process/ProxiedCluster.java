@@ -1,6 +1,6 @@
 package dev.rollcall.agent.process;
 
-import dev.rollcall.agent.peer.PeerProxy;
+import dev.rollcall.agent.member.peer.PeerProxy;
 import dev.rollcall.registry.fixture.Await;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.cluster.Member;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.kubernetes;
 
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;

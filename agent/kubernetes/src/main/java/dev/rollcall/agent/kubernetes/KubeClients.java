@@ -1,6 +1,6 @@
 package dev.rollcall.agent.kubernetes;
 
-import dev.rollcall.net.text.TextFile;
+import dev.rollcall.common.text.TextFile;
 import io.fabric8.kubernetes.api.model.NamedAuthInfo;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;

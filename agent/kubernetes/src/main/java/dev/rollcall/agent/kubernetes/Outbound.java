@@ -1,8 +1,8 @@
 package dev.rollcall.agent.kubernetes;
 
-import dev.rollcall.agent.net.HostResolver;
-import dev.rollcall.agent.net.ResolvedHosts;
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.agent.base.net.HostResolver;
+import dev.rollcall.agent.base.net.ResolvedHosts;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.history.EarlierLosses;
 import dev.rollcall.registry.history.HistoryReader;
 import dev.rollcall.registry.imports.ReconcileQueue;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.kubernetes;
 
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.EventBuilder;

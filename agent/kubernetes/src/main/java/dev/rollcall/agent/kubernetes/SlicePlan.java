@@ -1,7 +1,7 @@
 package dev.rollcall.agent.kubernetes;
 
-import dev.rollcall.agent.net.ResolvedHosts;
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.agent.base.net.ResolvedHosts;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.ServiceView;

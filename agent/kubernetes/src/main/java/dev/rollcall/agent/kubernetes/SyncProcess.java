@@ -1,9 +1,9 @@
 package dev.rollcall.agent.kubernetes;
 
+import dev.rollcall.agent.base.net.HostResolver;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
-import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.net.Authority;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import io.fabric8.kubernetes.client.KubernetesClient;

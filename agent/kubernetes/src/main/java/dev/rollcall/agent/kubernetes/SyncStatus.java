@@ -1,7 +1,7 @@
 package dev.rollcall.agent.kubernetes;
 
-import dev.rollcall.agent.metrics.Metrics;
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.imports.Importer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;

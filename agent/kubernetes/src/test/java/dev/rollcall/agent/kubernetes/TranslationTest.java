@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.net.ResolvedHosts;
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.agent.base.net.ResolvedHosts;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.member;
 
 import dev.rollcall.agent.base.Version;
+import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.metrics.Metrics;
-import dev.rollcall.agent.peer.PeerTraffic;
+import dev.rollcall.agent.member.peer.PeerTraffic;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.apply.AlarmTable;

@@ -5,7 +5,7 @@ import dev.rollcall.agent.member.apply.ApplyLoop;
 import dev.rollcall.agent.member.consensus.Consensus;
 import dev.rollcall.agent.member.membership.MemberFiles;
 import dev.rollcall.agent.member.membership.StoreIdentity;
-import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.sqlite.SqliteSnapshots;

@@ -7,7 +7,7 @@ import dev.rollcall.agent.member.api.NoMemberEvents;
 import dev.rollcall.agent.member.api.TestRuntime;
 import dev.rollcall.agent.member.consensus.Consensus;
 import dev.rollcall.agent.member.metrics.MemberEvents;
-import dev.rollcall.agent.peer.message.FrameType;
+import dev.rollcall.agent.member.peer.message.FrameType;
 import io.vertx.core.buffer.Buffer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.sim;
 
-import static dev.rollcall.agent.etcd.MemberBackendFixture.bytes;
+import static dev.rollcall.agent.member.etcd.MemberBackendFixture.bytes;
 import static dev.rollcall.agent.sim.Simulation.SECOND;
 
 import dev.rollcall.storage.api.RangeRequest;

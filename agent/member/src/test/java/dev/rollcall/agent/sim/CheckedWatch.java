@@ -1,8 +1,8 @@
 package dev.rollcall.agent.sim;
 
-import static dev.rollcall.agent.etcd.MemberBackendFixture.bytes;
+import static dev.rollcall.agent.member.etcd.MemberBackendFixture.bytes;
 
-import dev.rollcall.agent.store.PrivateField;
+import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.WatchCreateRequest;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.sim;
 
-import static dev.rollcall.agent.etcd.MemberBackendFixture.parse;
+import static dev.rollcall.agent.member.etcd.MemberBackendFixture.parse;
 
 import com.google.protobuf.Message;
 import dev.rollcall.agent.call.EtcdMethod;

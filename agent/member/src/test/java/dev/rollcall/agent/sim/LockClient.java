@@ -1,7 +1,7 @@
 package dev.rollcall.agent.sim;
 
-import static dev.rollcall.agent.etcd.MemberBackendFixture.bytes;
-import static dev.rollcall.agent.etcd.MemberBackendFixture.parse;
+import static dev.rollcall.agent.member.etcd.MemberBackendFixture.bytes;
+import static dev.rollcall.agent.member.etcd.MemberBackendFixture.parse;
 
 import com.google.protobuf.Message;
 import dev.rollcall.agent.call.EtcdMethod;

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.sim;
 
-import dev.rollcall.agent.peer.PeerCalls;
-import dev.rollcall.agent.peer.PeerEvents;
-import dev.rollcall.agent.peer.PeerTransport;
-import dev.rollcall.agent.peer.message.FrameType;
+import dev.rollcall.agent.member.peer.PeerCalls;
+import dev.rollcall.agent.member.peer.PeerEvents;
+import dev.rollcall.agent.member.peer.PeerTransport;
+import dev.rollcall.agent.member.peer.message.FrameType;
 import io.vertx.core.buffer.Buffer;
 import java.util.EnumMap;
 import java.util.HashMap;

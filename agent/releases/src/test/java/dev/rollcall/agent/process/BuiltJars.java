@@ -1,6 +1,6 @@
 package dev.rollcall.agent.process;
 
-import dev.rollcall.net.text.Sha256;
+import dev.rollcall.common.text.Sha256;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;

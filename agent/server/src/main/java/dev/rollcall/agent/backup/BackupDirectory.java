@@ -1,9 +1,9 @@
 package dev.rollcall.agent.backup;
 
 import dev.rollcall.agent.member.api.StateSnapshots;
-import dev.rollcall.net.file.AtomicFile;
-import dev.rollcall.net.file.PrivateFiles;
-import dev.rollcall.net.text.Sha256;
+import dev.rollcall.common.file.AtomicFile;
+import dev.rollcall.common.file.PrivateFiles;
+import dev.rollcall.common.text.Sha256;
 import dev.rollcall.storage.sqlite.SavedSnapshot;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.backup;
 
+import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.agent.member.Member;
 import dev.rollcall.agent.member.api.StateSnapshots;
-import dev.rollcall.agent.metrics.Metrics;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.time.Duration;

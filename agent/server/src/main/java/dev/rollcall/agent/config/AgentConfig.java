@@ -1,10 +1,10 @@
 package dev.rollcall.agent.config;
 
-import dev.rollcall.agent.access.AccessPolicy;
 import dev.rollcall.agent.backup.BackupConfig;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.base.WatchedFile;
-import dev.rollcall.agent.definition.ServiceSource;
+import dev.rollcall.agent.discovery.access.AccessPolicy;
+import dev.rollcall.agent.discovery.definition.ServiceSource;
 import dev.rollcall.agent.dns.DnsConfig;
 import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.member.api.MemberConfig;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.join;
 
-import dev.rollcall.agent.access.Gate;
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.registry.table.SavedLists;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;

@@ -1,10 +1,10 @@
 package dev.rollcall.agent.join;
 
+import dev.rollcall.agent.base.net.HostAddress;
+import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.agent.net.HostAddress;
-import dev.rollcall.agent.store.PrivateField;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.storage.api.Member;

@@ -1,10 +1,10 @@
 package dev.rollcall.agent.join;
 
 import dev.rollcall.agent.base.Requests;
+import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.store.PrivateField;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberListRequest;
 import dev.rollcall.storage.api.MemberListResponse;

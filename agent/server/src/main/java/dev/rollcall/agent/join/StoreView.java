@@ -1,12 +1,12 @@
 package dev.rollcall.agent.join;
 
 import dev.rollcall.agent.base.Requests;
+import dev.rollcall.agent.base.store.StoreIds;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.member.membership.ClusterIdentity;
-import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberListResponse;
 import dev.rollcall.storage.api.StatusResponse;

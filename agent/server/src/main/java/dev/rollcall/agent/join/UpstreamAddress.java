@@ -1,8 +1,8 @@
 package dev.rollcall.agent.join;
 
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.storage.api.Member;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

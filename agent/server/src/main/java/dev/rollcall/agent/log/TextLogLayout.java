@@ -3,7 +3,7 @@ package dev.rollcall.agent.log;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.LayoutBase;
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.reload;
 
 import dev.rollcall.agent.base.WatchedFile;
-import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.agent.tls.TlsCredentials;
 import io.vertx.core.Vertx;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.reload;
 
 import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.definition.ServiceSource;
-import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.agent.discovery.definition.ServiceSource;
 import dev.rollcall.agent.runtime.RuntimeFiles;
 import dev.rollcall.registry.local.Reconfiguration;
 import dev.rollcall.registry.model.InvalidServiceException;

@@ -2,8 +2,8 @@ package dev.rollcall.agent.runtime;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.VMOption;
-import dev.rollcall.net.heap.PauseLimit;
-import dev.rollcall.net.platform.Platform;
+import dev.rollcall.common.heap.PauseLimit;
+import dev.rollcall.common.platform.Platform;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.util.concurrent.TimeUnit;

@@ -2,7 +2,7 @@ package dev.rollcall.agent.join;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.store.PrivateField;
+import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.storage.api.MemberListResponse;
 import org.junit.jupiter.api.Test;
 

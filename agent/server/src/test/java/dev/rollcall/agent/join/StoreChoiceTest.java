@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.base.store.StoreIds;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.member.membership.ClusterIdentity;
-import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.ResponseHeader;
 import dev.rollcall.storage.api.StatusResponse;

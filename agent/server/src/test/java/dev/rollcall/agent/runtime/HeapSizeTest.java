@@ -3,8 +3,8 @@ package dev.rollcall.agent.runtime;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.net.heap.HeapPool;
-import dev.rollcall.net.heap.PauseLimit;
+import dev.rollcall.common.heap.HeapPool;
+import dev.rollcall.common.heap.PauseLimit;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.xds;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.net.ResolvedHosts;
+import dev.rollcall.agent.base.net.ResolvedHosts;
 import dev.rollcall.agent.xds.XdsProto.ClusterLoadAssignment;
 import dev.rollcall.agent.xds.XdsProto.LbEndpoint;
 import dev.rollcall.agent.xds.XdsProto.Locality;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.xds;
 
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.model.Split;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.xds;
 
-import dev.rollcall.agent.catalog.Catalog;
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.agent.discovery.catalog.Catalog;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;

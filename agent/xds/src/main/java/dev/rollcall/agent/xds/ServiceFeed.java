@@ -1,11 +1,11 @@
 package dev.rollcall.agent.xds;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.net.ResolvedHosts;
+import dev.rollcall.agent.base.net.ResolvedHosts;
 import dev.rollcall.agent.xds.Assignments.Audience;
 import dev.rollcall.agent.xds.Assignments.Endpoint;
 import dev.rollcall.agent.xds.Resources.Traits;
-import dev.rollcall.net.heap.ShrinkingSet;
+import dev.rollcall.common.heap.ShrinkingSet;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Target;

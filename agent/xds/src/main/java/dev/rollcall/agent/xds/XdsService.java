@@ -1,14 +1,14 @@
 package dev.rollcall.agent.xds;
 
-import dev.rollcall.agent.access.Gate;
-import dev.rollcall.agent.catalog.Catalog;
+import dev.rollcall.agent.base.net.HostResolver;
+import dev.rollcall.agent.discovery.access.Gate;
+import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.grpc.CallHandler;
 import dev.rollcall.agent.grpc.CallListener;
 import dev.rollcall.agent.grpc.ServerCall;
-import dev.rollcall.agent.net.HostResolver;
 import dev.rollcall.agent.xds.Requests.RefusedException;
+import dev.rollcall.common.heap.HeapPool;
 import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.net.heap.HeapPool;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.Targets;

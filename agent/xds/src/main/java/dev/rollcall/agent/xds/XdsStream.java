@@ -1,19 +1,19 @@
 package dev.rollcall.agent.xds;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.access.ReadScope;
+import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.grpc.CallListener;
 import dev.rollcall.agent.grpc.ServerCall;
-import dev.rollcall.agent.http.body.RejectedException;
 import dev.rollcall.agent.xds.Requests.RefusedException;
 import dev.rollcall.agent.xds.ServiceDirectory.Listed;
 import dev.rollcall.agent.xds.XdsProto.Any;
 import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
 import dev.rollcall.agent.xds.XdsProto.DiscoveryResponse;
 import dev.rollcall.agent.xds.XdsProto.Node;
+import dev.rollcall.common.heap.ShrinkingSet;
+import dev.rollcall.common.text.PlainText;
 import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.net.heap.ShrinkingSet;
-import dev.rollcall.net.text.PlainText;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.Targets;
 import io.vertx.core.AsyncResult;

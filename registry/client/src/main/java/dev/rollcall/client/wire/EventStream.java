@@ -1,10 +1,10 @@
 package dev.rollcall.client.wire;
 
+import dev.rollcall.common.text.EventStreamParser;
+import dev.rollcall.common.text.Labels;
+import dev.rollcall.common.text.PlainText;
+import dev.rollcall.common.text.TargetText;
 import dev.rollcall.net.Backoff;
-import dev.rollcall.net.text.EventStreamParser;
-import dev.rollcall.net.text.Labels;
-import dev.rollcall.net.text.PlainText;
-import dev.rollcall.net.text.TargetText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.rollcall.client.wire;
 
-import dev.rollcall.net.text.TextFile;
+import dev.rollcall.common.text.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

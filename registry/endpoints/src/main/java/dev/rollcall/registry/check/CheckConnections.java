@@ -1,6 +1,6 @@
 package dev.rollcall.registry.check;
 
-import dev.rollcall.net.store.ConnectionRace;
+import dev.rollcall.common.store.ConnectionRace;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.HostLookup;
 import io.vertx.core.Future;

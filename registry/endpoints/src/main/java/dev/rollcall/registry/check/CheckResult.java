@@ -1,6 +1,6 @@
 package dev.rollcall.registry.check;
 
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import java.util.stream.Collectors;
 import org.apiguardian.api.API;
 

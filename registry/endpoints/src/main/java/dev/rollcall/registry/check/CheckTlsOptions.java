@@ -1,7 +1,7 @@
 package dev.rollcall.registry.check;
 
-import dev.rollcall.net.platform.SystemAuthorities;
-import dev.rollcall.net.text.TextFile;
+import dev.rollcall.common.platform.SystemAuthorities;
+import dev.rollcall.common.text.TextFile;
 import dev.rollcall.registry.model.CheckTls;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

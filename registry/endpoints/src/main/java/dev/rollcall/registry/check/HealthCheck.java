@@ -1,6 +1,6 @@
 package dev.rollcall.registry.check;
 
-import dev.rollcall.net.text.PlainText;
+import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckAction;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.check;
 
-import dev.rollcall.net.text.CallerEnvironment;
+import dev.rollcall.common.text.CallerEnvironment;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.check;
 
-import dev.rollcall.net.store.RunningTimeTimer;
+import dev.rollcall.common.store.RunningTimeTimer;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

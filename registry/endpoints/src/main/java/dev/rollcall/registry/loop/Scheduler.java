@@ -1,6 +1,6 @@
 package dev.rollcall.registry.loop;
 
-import dev.rollcall.net.store.EventLoop;
+import dev.rollcall.common.store.EventLoop;
 import io.vertx.core.Future;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;

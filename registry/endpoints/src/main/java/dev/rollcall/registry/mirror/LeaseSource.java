@@ -1,6 +1,6 @@
 package dev.rollcall.registry.mirror;
 
-import dev.rollcall.net.store.KeySource;
+import dev.rollcall.common.store.KeySource;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.mirror;
 
-import dev.rollcall.net.store.HistoryLostException;
-import dev.rollcall.net.store.KeySource;
+import dev.rollcall.common.store.HistoryLostException;
+import dev.rollcall.common.store.KeySource;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Get;

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.table;
 
-import dev.rollcall.net.file.AtomicFile;
-import dev.rollcall.net.file.PrivateFiles;
+import dev.rollcall.common.file.AtomicFile;
+import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.table;
 
-import dev.rollcall.net.store.HistoryLostException;
-import dev.rollcall.net.store.KeyMirror;
-import dev.rollcall.net.store.RetryQueue;
+import dev.rollcall.common.store.HistoryLostException;
+import dev.rollcall.common.store.KeyMirror;
+import dev.rollcall.common.store.RetryQueue;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;

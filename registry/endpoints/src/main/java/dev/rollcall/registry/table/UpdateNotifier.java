@@ -1,6 +1,6 @@
 package dev.rollcall.registry.table;
 
-import dev.rollcall.net.heap.ShrinkingSet;
+import dev.rollcall.common.heap.ShrinkingSet;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.net.store.EventLoop;
-import dev.rollcall.net.store.KeyMirror;
-import dev.rollcall.net.store.LeaseKeeper;
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.KeyMirror;
+import dev.rollcall.common.store.LeaseKeeper;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.port.KeyValue;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.model;
 
-import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.common.heap.HeapShares;
 import java.util.List;
 import java.util.Map;
 import org.apiguardian.api.API;

@@ -3,7 +3,7 @@ package dev.rollcall.registry.model;
 import static dev.rollcall.registry.model.AttributesJson.ofConsul;
 import static dev.rollcall.registry.model.Validation.check;
 
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.text.Labels;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

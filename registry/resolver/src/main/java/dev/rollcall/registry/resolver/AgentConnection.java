@@ -1,9 +1,9 @@
 package dev.rollcall.registry.resolver;
 
 import dev.rollcall.client.wire.PemFiles;
+import dev.rollcall.common.text.TextFile;
 import dev.rollcall.net.Authority;
 import dev.rollcall.net.Backoff;
-import dev.rollcall.net.text.TextFile;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

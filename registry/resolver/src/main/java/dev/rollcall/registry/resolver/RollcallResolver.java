@@ -2,7 +2,7 @@ package dev.rollcall.registry.resolver;
 
 import dev.rollcall.client.EndpointCache;
 import dev.rollcall.client.FollowedList;
-import dev.rollcall.net.text.TargetText;
+import dev.rollcall.common.text.TargetText;
 import dev.rollcall.registry.balance.Retries;
 import io.vertx.core.Context;
 import io.vertx.core.Future;

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.resolver;
 
-import dev.rollcall.net.text.Labels;
-import dev.rollcall.net.text.TargetText;
+import dev.rollcall.common.text.Labels;
+import dev.rollcall.common.text.TargetText;
 import io.vertx.core.net.Address;
 
 /**

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.resolver;
 
 import dev.rollcall.client.Endpoint;
-import dev.rollcall.net.text.HostNames;
-import dev.rollcall.net.text.TargetText;
+import dev.rollcall.common.text.HostNames;
+import dev.rollcall.common.text.TargetText;
 import io.netty.util.NetUtil;
 import io.vertx.core.net.SocketAddress;
 import java.util.Arrays;

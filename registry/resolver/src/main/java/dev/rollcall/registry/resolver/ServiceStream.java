@@ -2,10 +2,10 @@ package dev.rollcall.registry.resolver;
 
 import dev.rollcall.client.FollowedList;
 import dev.rollcall.client.wire.EventStream;
-import dev.rollcall.net.text.EventStreamParser;
-import dev.rollcall.net.text.Labels;
-import dev.rollcall.net.text.PlainText;
-import dev.rollcall.net.text.TargetText;
+import dev.rollcall.common.text.EventStreamParser;
+import dev.rollcall.common.text.Labels;
+import dev.rollcall.common.text.PlainText;
+import dev.rollcall.common.text.TargetText;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpClientConnection;
 import io.vertx.core.http.HttpClientRequest;

@@ -3,7 +3,7 @@ package dev.rollcall.registry.resolver;
 import dev.rollcall.client.Endpoint;
 import dev.rollcall.client.Rollcall;
 import dev.rollcall.client.Subscription;
-import dev.rollcall.net.text.TargetText;
+import dev.rollcall.common.text.TargetText;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

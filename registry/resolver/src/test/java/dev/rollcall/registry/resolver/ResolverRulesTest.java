@@ -20,6 +20,7 @@ class ResolverRulesTest {
                     "dev.rollcall.registry..",
                     "dev.rollcall.client..",
                     "dev.rollcall.net..",
+                    "dev.rollcall.common..",
                     "io.vertx.core..",
                     "io.netty..",
                     "org.slf4j..",

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.bench.compare;
 
+import dev.rollcall.agent.base.channel.GrpcChannel;
 import dev.rollcall.agent.bench.compare.Datacenter.Agent;
-import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.registry.model.Instance;

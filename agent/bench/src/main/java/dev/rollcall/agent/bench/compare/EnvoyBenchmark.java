@@ -1,7 +1,7 @@
 package dev.rollcall.agent.bench.compare;
 
+import dev.rollcall.agent.base.channel.GrpcChannel;
 import dev.rollcall.agent.bench.load.Calls;
-import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.storage.api.PutRequest;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.bench.compare;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.base.channel.GrpcChannel;
 import dev.rollcall.agent.bench.load.Calls;
 import dev.rollcall.agent.bench.load.WatchCall;
-import dev.rollcall.agent.channel.GrpcChannel;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.registry.model.InstanceRecord;

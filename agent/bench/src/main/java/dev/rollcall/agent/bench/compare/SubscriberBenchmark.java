@@ -1,6 +1,6 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.base.channel.GrpcChannel;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.registry.model.Instance;
 import java.nio.file.Path;

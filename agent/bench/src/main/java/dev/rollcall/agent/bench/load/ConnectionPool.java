@@ -1,7 +1,7 @@
 package dev.rollcall.agent.bench.load;
 
-import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.agent.channel.GrpcClient;
+import dev.rollcall.agent.base.channel.GrpcChannel;
+import dev.rollcall.agent.base.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.client.Endpoint;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.bench.load;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.channel.GrpcChannel;
+import dev.rollcall.agent.base.channel.GrpcChannel;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.PutRequest;

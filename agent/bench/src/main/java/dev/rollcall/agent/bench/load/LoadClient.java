@@ -1,7 +1,7 @@
 package dev.rollcall.agent.bench.load;
 
-import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.agent.channel.ResponseListener;
+import dev.rollcall.agent.base.channel.GrpcChannel;
+import dev.rollcall.agent.base.channel.ResponseListener;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

@@ -2,9 +2,9 @@ package dev.rollcall.agent.bench.load;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.channel.GrpcChannel;
+import dev.rollcall.agent.base.channel.ResponseListener;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.WatchCreateRequest;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli.doctor;
 
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
 import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.net.HostAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

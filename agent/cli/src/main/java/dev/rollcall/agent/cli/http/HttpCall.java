@@ -2,7 +2,7 @@ package dev.rollcall.agent.cli.http;
 
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.net.platform.SystemAuthorities;
+import dev.rollcall.common.platform.SystemAuthorities;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.run;
 
-import dev.rollcall.net.platform.Platform;
+import dev.rollcall.common.platform.Platform;
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;

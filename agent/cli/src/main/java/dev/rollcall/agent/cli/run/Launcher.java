@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.run;
 
-import dev.rollcall.net.platform.Platform;
-import dev.rollcall.net.text.CallerEnvironment;
+import dev.rollcall.common.platform.Platform;
+import dev.rollcall.common.text.CallerEnvironment;
 import java.nio.file.Path;
 import java.util.List;
 

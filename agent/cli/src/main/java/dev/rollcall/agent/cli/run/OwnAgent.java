@@ -2,8 +2,8 @@ package dev.rollcall.agent.cli.run;
 
 import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.agent.cli.http.HttpResult;
+import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.net.Backoff;
-import dev.rollcall.net.file.PrivateFiles;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.transport.Transport;
 import java.io.File;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli.template;
 
 import dev.rollcall.client.wire.EventStream;
-import dev.rollcall.net.platform.Platform;
-import dev.rollcall.net.text.TextFile;
+import dev.rollcall.common.platform.Platform;
+import dev.rollcall.common.text.TextFile;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Target;
 import freemarker.core.Environment;

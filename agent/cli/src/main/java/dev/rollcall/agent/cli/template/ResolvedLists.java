@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.template;
 
-import dev.rollcall.agent.net.HostResolver;
-import dev.rollcall.agent.net.ResolvedHosts;
+import dev.rollcall.agent.base.net.HostResolver;
+import dev.rollcall.agent.base.net.ResolvedHosts;
 import dev.rollcall.net.Authority;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;

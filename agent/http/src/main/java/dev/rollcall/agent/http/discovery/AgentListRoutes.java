@@ -1,13 +1,13 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.access.Gate;
-import dev.rollcall.agent.access.ReadScope;
-import dev.rollcall.agent.http.ListResponses;
-import dev.rollcall.agent.http.Problem;
-import dev.rollcall.agent.http.StoreErrors;
-import dev.rollcall.agent.http.body.RejectedException;
-import dev.rollcall.agent.http.request.ApiRequest;
-import dev.rollcall.agent.store.ContextLoop;
+import dev.rollcall.agent.api.http.ListResponses;
+import dev.rollcall.agent.api.http.Problem;
+import dev.rollcall.agent.api.http.StoreErrors;
+import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.base.store.ContextLoop;
+import dev.rollcall.agent.discovery.access.Gate;
+import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.registry.agents.AgentList;
 import dev.rollcall.registry.agents.AgentList.Entry;
 import dev.rollcall.registry.agents.AgentList.Listing;

@@ -1,14 +1,14 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.access.Gate;
-import dev.rollcall.agent.access.Permit;
-import dev.rollcall.agent.http.AllowedMethods;
-import dev.rollcall.agent.http.ClientDisconnect;
-import dev.rollcall.agent.http.CrossOriginFilter;
-import dev.rollcall.agent.http.Problem;
-import dev.rollcall.agent.http.body.RejectedException;
-import dev.rollcall.agent.http.request.ApiRequest;
-import dev.rollcall.agent.registration.Registrar;
+import dev.rollcall.agent.api.http.AllowedMethods;
+import dev.rollcall.agent.api.http.ClientDisconnect;
+import dev.rollcall.agent.api.http.CrossOriginFilter;
+import dev.rollcall.agent.api.http.Problem;
+import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.discovery.access.Gate;
+import dev.rollcall.agent.discovery.access.Permit;
+import dev.rollcall.agent.discovery.registration.Registrar;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

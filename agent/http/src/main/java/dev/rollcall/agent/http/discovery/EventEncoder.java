@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.registry.table.Lookup;
 import io.vertx.core.buffer.Buffer;
 import java.lang.ref.WeakReference;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.http.ClientDisconnect;
-import dev.rollcall.agent.http.body.PacedResponse;
+import dev.rollcall.agent.api.http.ClientDisconnect;
+import dev.rollcall.agent.api.http.body.PacedResponse;
 import dev.rollcall.agent.http.discovery.EventEncoder.Quality;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.buffer.Buffer;

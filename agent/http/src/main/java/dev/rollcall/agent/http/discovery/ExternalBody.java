@@ -1,6 +1,6 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.definition.ServiceConfig;
+import dev.rollcall.agent.discovery.definition.ServiceConfig;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.model.ServiceDefinition;
 import io.vertx.core.json.JsonObject;

@@ -1,13 +1,13 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.access.Gate;
-import dev.rollcall.agent.catalog.Catalog;
-import dev.rollcall.agent.catalog.ZoneForecast;
-import dev.rollcall.agent.catalog.ZoneLoss;
-import dev.rollcall.agent.http.ListResponses;
-import dev.rollcall.agent.http.Problem;
-import dev.rollcall.agent.http.body.RejectedException;
-import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.agent.api.http.ListResponses;
+import dev.rollcall.agent.api.http.Problem;
+import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.discovery.access.Gate;
+import dev.rollcall.agent.discovery.catalog.Catalog;
+import dev.rollcall.agent.discovery.catalog.ZoneForecast;
+import dev.rollcall.agent.discovery.catalog.ZoneLoss;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.access.ReadScope;
-import dev.rollcall.agent.catalog.Catalog;
-import dev.rollcall.agent.catalog.Selection;
-import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.discovery.access.ReadScope;
+import dev.rollcall.agent.discovery.catalog.Catalog;
+import dev.rollcall.agent.discovery.catalog.Selection;
 import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
 import java.util.function.Consumer;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.access.Permit;
+import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.table.EndpointTable;

@@ -1,12 +1,12 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.access.ReadScope;
-import dev.rollcall.agent.catalog.Catalog;
-import dev.rollcall.agent.catalog.PagedList;
-import dev.rollcall.agent.catalog.Selection;
-import dev.rollcall.agent.http.ClientDisconnect;
-import dev.rollcall.agent.http.PartStream;
-import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.agent.api.http.ClientDisconnect;
+import dev.rollcall.agent.api.http.PartStream;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.discovery.access.ReadScope;
+import dev.rollcall.agent.discovery.catalog.Catalog;
+import dev.rollcall.agent.discovery.catalog.PagedList;
+import dev.rollcall.agent.discovery.catalog.Selection;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

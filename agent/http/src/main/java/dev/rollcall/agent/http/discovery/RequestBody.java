@@ -1,9 +1,9 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.GoDuration;
-import dev.rollcall.agent.definition.YamlNode;
-import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.discovery.definition.YamlNode;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;

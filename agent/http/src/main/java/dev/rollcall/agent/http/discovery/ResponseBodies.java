@@ -1,8 +1,8 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.catalog.PagedList;
-import dev.rollcall.agent.catalog.Selection;
-import dev.rollcall.agent.http.ListResponses;
+import dev.rollcall.agent.api.http.ListResponses;
+import dev.rollcall.agent.discovery.catalog.PagedList;
+import dev.rollcall.agent.discovery.catalog.Selection;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Instance;

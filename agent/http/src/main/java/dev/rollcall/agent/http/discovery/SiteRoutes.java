@@ -1,9 +1,9 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.access.Gate;
-import dev.rollcall.agent.access.ReadScope;
-import dev.rollcall.agent.catalog.Catalog;
-import dev.rollcall.agent.http.request.ApiRequest;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.discovery.access.Gate;
+import dev.rollcall.agent.discovery.access.ReadScope;
+import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.LinkState;

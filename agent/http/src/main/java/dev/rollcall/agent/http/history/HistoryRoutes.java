@@ -1,12 +1,12 @@
 package dev.rollcall.agent.http.history;
 
-import dev.rollcall.agent.access.Gate;
-import dev.rollcall.agent.access.ReadScope;
-import dev.rollcall.agent.http.Bodies;
-import dev.rollcall.agent.http.PartStream;
-import dev.rollcall.agent.http.body.RejectedException;
+import dev.rollcall.agent.api.http.Bodies;
+import dev.rollcall.agent.api.http.PartStream;
+import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.discovery.access.Gate;
+import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.http.discovery.DiscoveryRoutes;
-import dev.rollcall.agent.http.request.ApiRequest;
 import dev.rollcall.registry.history.HistoryEvent;
 import dev.rollcall.registry.history.HistoryReader;
 import dev.rollcall.registry.history.HistoryReader.Query;

@@ -2,7 +2,7 @@ package dev.rollcall.agent.http.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.http.Http2RequestCount;
+import dev.rollcall.agent.api.http.Http2RequestCount;
 import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,16 +1,16 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.access.TestGate;
+import dev.rollcall.agent.api.http.request.VoterClient;
+import dev.rollcall.agent.api.rpc.MemoryBackend;
+import dev.rollcall.agent.base.net.HostResolver;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.catalog.Catalog;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.etcd.rpc.MemoryBackend;
+import dev.rollcall.agent.discovery.access.TestGate;
+import dev.rollcall.agent.discovery.catalog.Catalog;
+import dev.rollcall.agent.discovery.registration.Registrar;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.discovery.DiscoveryRoutes.Limits;
-import dev.rollcall.agent.http.request.VoterClient;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
-import dev.rollcall.agent.net.HostResolver;
-import dev.rollcall.agent.registration.Registrar;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsZone;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.http.Http2RequestCount;
+import dev.rollcall.agent.api.http.Http2RequestCount;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.buffer.Buffer;

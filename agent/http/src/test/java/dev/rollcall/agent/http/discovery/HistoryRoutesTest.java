@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.access.TestGate;
-import dev.rollcall.agent.etcd.rpc.MemoryBackend;
+import dev.rollcall.agent.api.rpc.MemoryBackend;
+import dev.rollcall.agent.discovery.access.TestGate;
 import dev.rollcall.agent.http.history.HistoryRoutes;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.agent.channel.GrpcClient;
-import dev.rollcall.agent.channel.ResponseListener;
+import dev.rollcall.agent.base.channel.GrpcChannel;
+import dev.rollcall.agent.base.channel.GrpcClient;
+import dev.rollcall.agent.base.channel.ResponseListener;
 import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EtcdClient;

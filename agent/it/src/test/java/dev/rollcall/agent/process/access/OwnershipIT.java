@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.base.store.TokenFormats;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.RealEtcd;
 import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.agent.store.TokenFormats;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

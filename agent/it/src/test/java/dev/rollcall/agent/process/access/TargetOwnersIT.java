@@ -8,7 +8,7 @@ import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.client.Rollcall;
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.fixture.Await;
 import java.nio.file.Path;
 import java.util.List;

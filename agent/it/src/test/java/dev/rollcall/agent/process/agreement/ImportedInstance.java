@@ -2,7 +2,7 @@ package dev.rollcall.agent.process.agreement;
 
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.imports.Importer;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.text.Labels;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package dev.rollcall.agent.process.agreement;
 
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.RunningCommand;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.net.Authority;
-import dev.rollcall.net.text.Labels;
 import dev.rollcall.registry.resolver.HealthReport;
 import dev.rollcall.registry.resolver.RegistrationOptions;
 import io.vertx.core.json.JsonArray;

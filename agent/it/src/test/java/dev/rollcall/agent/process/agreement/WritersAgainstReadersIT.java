@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.TestBuild;
 import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import java.io.IOException;

@@ -2,9 +2,9 @@ package dev.rollcall.agent.process.agreement;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.agent.channel.GrpcClient;
-import dev.rollcall.agent.channel.ResponseListener;
+import dev.rollcall.agent.base.channel.GrpcChannel;
+import dev.rollcall.agent.base.channel.GrpcClient;
+import dev.rollcall.agent.base.channel.ResponseListener;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.xds.XdsProto.ClusterLoadAssignment;
 import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;

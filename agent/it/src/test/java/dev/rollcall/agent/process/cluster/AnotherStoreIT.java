@@ -3,6 +3,7 @@ package dev.rollcall.agent.process.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import dev.rollcall.agent.base.store.StoreIds;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentProcess;
@@ -11,7 +12,6 @@ import dev.rollcall.agent.process.LiveCluster.Node;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.RealEtcd;
 import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.agent.store.StoreIds;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.model.Status;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.process.cluster;
 
-import dev.rollcall.agent.peer.PeerProxy.Fate;
+import dev.rollcall.agent.member.peer.PeerProxy.Fate;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.ProxiedCluster;
 import dev.rollcall.agent.process.SingleAttemptWriters;

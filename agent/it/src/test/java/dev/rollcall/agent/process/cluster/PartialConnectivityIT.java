@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.peer.PeerProxy.Fate;
+import dev.rollcall.agent.member.peer.PeerProxy.Fate;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.ProxiedCluster;
 import dev.rollcall.agent.process.TestBuild;

@@ -3,7 +3,7 @@ package dev.rollcall.agent.process.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import dev.rollcall.agent.peer.PeerProxy.Fate;
+import dev.rollcall.agent.member.peer.PeerProxy.Fate;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.ProxiedCluster;
 import java.nio.file.Path;

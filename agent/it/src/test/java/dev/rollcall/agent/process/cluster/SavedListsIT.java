@@ -3,9 +3,9 @@ package dev.rollcall.agent.process.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.agent.channel.GrpcClient;
-import dev.rollcall.agent.channel.ResponseListener;
+import dev.rollcall.agent.base.channel.GrpcChannel;
+import dev.rollcall.agent.base.channel.GrpcClient;
+import dev.rollcall.agent.base.channel.ResponseListener;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;

@@ -11,7 +11,7 @@ import dev.rollcall.agent.process.DnsAgent;
 import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.agent.process.TestCommands;
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;

@@ -3,7 +3,7 @@ package dev.rollcall.agent.process.disk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.etcd.EmptyStateImage;
+import dev.rollcall.agent.member.etcd.EmptyStateImage;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.storage.apply.ReplicatedState;

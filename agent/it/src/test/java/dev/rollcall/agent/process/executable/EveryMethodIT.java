@@ -119,7 +119,7 @@ class EveryMethodIT {
     @Test
     void eachPathOfTheJsonApiResponds() throws IOException {
         Set<String> paths =
-                matches(Path.of("../api/src/main/java/dev/rollcall/agent/http/gateway"), "entry\\(\"(/v3/.*?)\"");
+                matches(Path.of("../api/src/main/java/dev/rollcall/agent/api/http/gateway"), "entry\\(\"(/v3/.*?)\"");
         Map<String, String> bodies = Map.of(
                 "/v3/watch",
                 "{'create_request':{'key':<k>}}",

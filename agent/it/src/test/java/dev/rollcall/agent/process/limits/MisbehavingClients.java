@@ -1,10 +1,10 @@
 package dev.rollcall.agent.process.limits;
 
 import com.google.protobuf.MessageLite;
+import dev.rollcall.agent.base.channel.GrpcChannel;
+import dev.rollcall.agent.base.channel.GrpcClient;
+import dev.rollcall.agent.base.channel.ResponseListener;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.channel.GrpcChannel;
-import dev.rollcall.agent.channel.GrpcClient;
-import dev.rollcall.agent.channel.ResponseListener;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.registry.fixture.GrpcMessages;
 import io.netty.buffer.ByteBuf;

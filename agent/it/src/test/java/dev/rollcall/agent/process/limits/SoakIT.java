@@ -114,7 +114,7 @@ class SoakIT {
     }
 
     /** Samples alternate with the compactions, so a median would jump between their two levels. */
-private static double mean(List<Long> values, int quarter) {
+    private static double mean(List<Long> values, int quarter) {
         List<Long> part = values.subList(values.size() * quarter / 4, values.size() * (quarter + 1) / 4);
         return part.stream().mapToLong(Long::longValue).average().orElseThrow();
     }

@@ -11,7 +11,7 @@ import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.DnsAgent;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.net.text.Labels;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;

@@ -2,7 +2,7 @@ package dev.rollcall.agent.member.consensus;
 
 import dev.rollcall.agent.member.api.MemberRuntime;
 import dev.rollcall.agent.member.metrics.MemberEvents;
-import dev.rollcall.agent.peer.PeerTransport;
+import dev.rollcall.agent.member.peer.PeerTransport;
 import dev.rollcall.raft.codec.MessageCodec;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.Membership;

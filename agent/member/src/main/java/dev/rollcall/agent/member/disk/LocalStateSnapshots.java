@@ -1,8 +1,8 @@
 package dev.rollcall.agent.member.disk;
 
+import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.member.api.StateSnapshots;
 import dev.rollcall.agent.member.metrics.MemberEvents;
-import dev.rollcall.agent.store.ContextLoop;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.sqlite.DamagedFileException;

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.member.lease;
 
 import dev.rollcall.agent.member.api.LeaseClock;
-import dev.rollcall.agent.peer.message.LeaseRenewalBatch;
-import dev.rollcall.agent.peer.message.LeaseRenewalBatch.Request;
-import dev.rollcall.agent.peer.message.LeaseRenewalResult;
+import dev.rollcall.agent.member.peer.message.LeaseRenewalBatch;
+import dev.rollcall.agent.member.peer.message.LeaseRenewalBatch.Request;
+import dev.rollcall.agent.member.peer.message.LeaseRenewalResult;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.lease.LeaseExpiry;

@@ -2,8 +2,8 @@ package dev.rollcall.agent.member.membership;
 
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.member.consensus.LinearizableReads;
-import dev.rollcall.agent.peer.ClusterInfo;
-import dev.rollcall.agent.peer.LocalMembers;
+import dev.rollcall.agent.member.peer.ClusterInfo;
+import dev.rollcall.agent.member.peer.LocalMembers;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.member.MemberTable;
 import io.vertx.core.Future;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.member.membership;
 
 import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.member.MemberTable;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package dev.rollcall.agent.member.membership;
 
 import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.member.api.Proposer;
 import dev.rollcall.agent.member.api.ReadIndex;
-import dev.rollcall.agent.net.HostAddress;
-import dev.rollcall.agent.peer.Peers;
+import dev.rollcall.agent.member.peer.Peers;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberUpdateRequest;
 import dev.rollcall.storage.apply.CommandKind;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.member.membership;
 
 import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.net.HostAddress;
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.storage.sqlite.AddressFile;
 import dev.rollcall.storage.sqlite.AddressFile.Assignment;
 import io.netty.util.NetUtil;

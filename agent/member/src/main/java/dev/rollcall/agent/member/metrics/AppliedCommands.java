@@ -1,8 +1,8 @@
 package dev.rollcall.agent.member.metrics;
 
-import dev.rollcall.agent.metrics.Counter;
-import dev.rollcall.agent.metrics.Histogram;
-import dev.rollcall.agent.metrics.Metrics;
+import dev.rollcall.agent.base.metrics.Counter;
+import dev.rollcall.agent.base.metrics.Histogram;
+import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.storage.apply.CommandKind;
 import java.util.EnumMap;
 import java.util.Map;

@@ -2,8 +2,8 @@ package dev.rollcall.agent.member.apply;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.etcd.EmptyStateImage;
 import dev.rollcall.agent.member.IdleMemberInfo;
+import dev.rollcall.agent.member.etcd.EmptyStateImage;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.apply.ReplicatedState;

@@ -3,8 +3,8 @@ package dev.rollcall.agent.member.apply;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.etcd.FakeMember;
 import dev.rollcall.agent.member.api.MemberConfig.AutoCompaction;
+import dev.rollcall.agent.member.etcd.FakeMember;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.PutRequest;

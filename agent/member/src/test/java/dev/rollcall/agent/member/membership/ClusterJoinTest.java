@@ -9,7 +9,7 @@ import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.StartException;
-import dev.rollcall.agent.peer.ClusterInfo;
+import dev.rollcall.agent.member.peer.ClusterInfo;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import java.nio.file.Path;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.member.MemberTable;

@@ -1,13 +1,13 @@
 package dev.rollcall.agent.config.flags;
 
-import dev.rollcall.agent.access.AccessPolicy;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.base.WatchedFile;
+import dev.rollcall.agent.base.store.TokenFormats;
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.discovery.access.AccessPolicy;
 import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.store.TokenFormats;
-import dev.rollcall.net.text.TextFile;
+import dev.rollcall.common.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

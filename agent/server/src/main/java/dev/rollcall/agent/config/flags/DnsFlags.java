@@ -2,8 +2,8 @@ package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.Values;
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.dns.DnsConfig;
-import dev.rollcall.agent.net.HostAddress;
 import dev.rollcall.registry.dns.DnsBalance;
 import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.model.DnsLabel;

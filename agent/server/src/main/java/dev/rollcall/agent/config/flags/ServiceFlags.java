@@ -2,8 +2,8 @@ package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.Values;
-import dev.rollcall.agent.config.consul.ConfigDirs;
-import dev.rollcall.agent.definition.CheckConfig;
+import dev.rollcall.agent.consul.config.ConfigDirs;
+import dev.rollcall.agent.discovery.definition.CheckConfig;
 import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;

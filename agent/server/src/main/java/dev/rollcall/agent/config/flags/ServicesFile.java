@@ -1,15 +1,15 @@
 package dev.rollcall.agent.config.flags;
 
 import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.config.consul.ConfigDirs;
-import dev.rollcall.agent.definition.ServiceConfig;
-import dev.rollcall.agent.definition.ServiceFiles;
-import dev.rollcall.agent.definition.ServiceSource;
-import dev.rollcall.agent.definition.ServiceSource.Configured;
-import dev.rollcall.agent.definition.YamlNode;
-import dev.rollcall.agent.registration.DefaultIds;
-import dev.rollcall.agent.registration.Registrar;
-import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.agent.consul.config.ConfigDirs;
+import dev.rollcall.agent.discovery.definition.ServiceConfig;
+import dev.rollcall.agent.discovery.definition.ServiceFiles;
+import dev.rollcall.agent.discovery.definition.ServiceSource;
+import dev.rollcall.agent.discovery.definition.ServiceSource.Configured;
+import dev.rollcall.agent.discovery.definition.YamlNode;
+import dev.rollcall.agent.discovery.registration.DefaultIds;
+import dev.rollcall.agent.discovery.registration.Registrar;
+import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.nio.file.Files;

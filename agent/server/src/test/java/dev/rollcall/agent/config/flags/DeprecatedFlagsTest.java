@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.net.heap.HeapShares;
+import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.registry.model.CheckDefinition;
 import java.io.IOException;
 import java.nio.file.Files;

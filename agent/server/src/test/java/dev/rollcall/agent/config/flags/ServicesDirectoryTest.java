@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.definition.ServiceFiles;
-import dev.rollcall.agent.definition.ServiceSource;
+import dev.rollcall.agent.discovery.definition.ServiceFiles;
+import dev.rollcall.agent.discovery.definition.ServiceSource;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.io.IOException;
 import java.nio.file.Files;

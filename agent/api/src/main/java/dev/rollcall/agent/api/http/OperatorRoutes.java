@@ -1,0 +1,177 @@
+package dev.rollcall.agent.api.http;
+
+import dev.rollcall.agent.api.http.metrics.MetricsPage;
+import dev.rollcall.agent.base.Version;
+import dev.rollcall.agent.base.metrics.Metrics;
+import io.vertx.core.Handler;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Route;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Routes for operators: health, version, metrics, members, and the description of the HTTP API. */
+public final class OperatorRoutes {
+    /** Traefik takes a middleware only from a provider. With this one, neither tags nor a second file are needed. */
+    private static final String TRAEFIK_MIDDLEWARES = """
+            {"http":{"middlewares":{"rollcall-retry":{"retry":{"attempts":6}}}}}""";
+
+    private static final DateTimeFormatter HTTP_DATE = DateTimeFormatter.ofPattern(
+                    "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
+            .withZone(ZoneOffset.UTC);
+
+    private OperatorRoutes() {}
+
+    /**
+     * Mounts the routes. {@link HostHeaderFilter} is mounted before the routes that access the store, and therefore applies to
+     * all routes mounted later.
+     *
+     * @param hostNames names that the {@code Host} header may have
+     */
+    public static void mount(
+            Vertx vertx,
+            Router router,
+            List<String> hostNames,
+            BackendHealth health,
+            Metrics metrics,
+            MemberList members) {
+        mountAlways(vertx, router, health, metrics);
+        router.route().handler(new HostHeaderFilter(hostNames));
+        router.get("/v1/members").handler(members::respond);
+        router.route("/v1/members").handler(AllowedMethods.refuse("GET", Problem::send));
+        // Few agents get this request, so the document is not kept. Concurrent requests share one copy.
+        MetricsPage description = new MetricsPage(vertx, OperatorRoutes::readOpenApi);
+        router.get("/v1/openapi.json")
+                .method(HttpMethod.HEAD)
+                .failureHandler(context -> RequestFailures.respond(context, context.failure(), 0, Problem::send))
+                .handler(context -> description.get().onComplete(text -> json(context, text), context::fail));
+        router.route("/v1/openapi.json").handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
+        router.get("/v1/traefik/middlewares")
+                .method(HttpMethod.HEAD)
+                .handler(context -> json(context, Buffer.buffer(TRAEFIK_MIDDLEWARES)));
+        router.route("/v1/traefik/middlewares").handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
+        router.errorHandler(404, context -> Problem.send(context, 404, "unknown path " + context.normalizedPath()));
+    }
+
+    /** Returns a handler with only the routes for health probes and metrics. */
+    public static Handler<HttpServerRequest> probes(Vertx vertx, BackendHealth health, Metrics metrics) {
+        return probesAnd(vertx, health, metrics, router -> {});
+    }
+
+    /**
+     * Returns the handler of the client port while the agent is starting, which can take long with millions of rows. It
+     * serves health with the progress, version and metrics, and returns 503 for all other paths.
+     *
+     * @param progress supplies the progress as text for operators
+     * @param apis mounts the error responses of APIs that have a format of their own
+     */
+    public static Handler<HttpServerRequest> starting(
+            Vertx vertx, Metrics metrics, Supplier<String> progress, Consumer<Router> apis) {
+        BackendHealth health = BackendHealth.whileStarting(progress);
+        return probesAnd(vertx, health, metrics, router -> {
+            apis.accept(router);
+            router.route().handler(context -> Problem.send(context, 503, "this agent is starting: " + progress.get()));
+        });
+    }
+
+    private static Handler<HttpServerRequest> probesAnd(
+            Vertx vertx, BackendHealth health, Metrics metrics, Consumer<Router> others) {
+        ThreadLocal<Router> routers = ThreadLocal.withInitial(() -> {
+            Router router = Router.router(vertx);
+            mountAlways(vertx, router, health, metrics);
+            others.accept(router);
+            return router;
+        });
+        return request -> routers.get().handle(request);
+    }
+
+    /** Mounts the routes that work without a store and accept any host name, for health probes and metrics. */
+    private static void mountAlways(Vertx vertx, Router router, BackendHealth health, Metrics metrics) {
+        mountUrlCheck(router);
+        new HealthRoutes(health, metrics).mountOn(router);
+        router.route("/version").handler(AllowedMethods.only("GET", context -> version(health, context)));
+        MetricsPage page = new MetricsPage(vertx, metrics::page);
+        router.route("/metrics").handler(AllowedMethods.only("GET,HEAD", context -> metrics(page, context)));
+    }
+
+    /** Mounts the first route of each router, and returns it. */
+    static Route mountUrlCheck(Router router) {
+        router.errorHandler(400, OperatorRoutes::malformedUrl);
+        return router.route().handler(OperatorRoutes::requireParameters);
+    }
+
+    /** Decodes the parameters first, because an error in lazy decoding would occur in the middle of a handler. */
+    private static void requireParameters(RoutingContext context) {
+        try {
+            context.request().params();
+        } catch (IllegalArgumentException malformed) {
+            malformedUrl(context);
+            return;
+        }
+        context.next();
+    }
+
+    private static void malformedUrl(RoutingContext context) {
+        Problem.send(context, 400, "the URL is malformed: % must be followed by two hexadecimal digits");
+    }
+
+    /** Returns the versions. A client agent returns those of its upstream member, which may be any etcd release. */
+    private static void version(BackendHealth health, RoutingContext context) {
+        if (health.holdsStore()) {
+            json(context, version(Version.ETCD_SERVER, Version.ETCD_CLUSTER, Version.STORAGE));
+            return;
+        }
+        health.status()
+                .onSuccess(member -> {
+                    String cluster = member.getVersion().replaceFirst("(\\d+\\.\\d+).*", "$1.0");
+                    json(context, version(member.getVersion(), cluster, member.getStorageVersion()));
+                })
+                .onFailure(why -> StoreErrors.problem("cannot get the version of a member", why)
+                        .send(context));
+    }
+
+    private static Buffer version(String server, String cluster, String storage) {
+        JsonObject versions = new JsonObject().put("etcdserver", server).put("etcdcluster", cluster);
+        if (!storage.isEmpty()) {
+            versions.put("storage", storage);
+        }
+        versions.put("rollcall", Version.ROLLCALL).put("commit", Version.COMMIT);
+        return versions.toBuffer();
+    }
+
+    private static void metrics(MetricsPage page, RoutingContext context) {
+        page.get()
+                .onSuccess(text -> context.response()
+                        .putHeader("Content-Type", Metrics.CONTENT_TYPE)
+                        // Operators compare the clocks of agents with it.
+                        .putHeader("Date", HTTP_DATE.format(Instant.now()))
+                        .end(Bodies.of(context, text)))
+                .onFailure(context::fail);
+    }
+
+    private static String readOpenApi() {
+        try (InputStream file = OperatorRoutes.class.getResourceAsStream("openapi.json")) {
+            return new String(file.readAllBytes(), StandardCharsets.UTF_8).replace("${version}", Version.ROLLCALL);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void json(RoutingContext context, Buffer body) {
+        context.response().putHeader("Content-Type", "application/json").end(Bodies.of(context, body));
+    }
+}

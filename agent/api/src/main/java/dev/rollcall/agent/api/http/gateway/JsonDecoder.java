@@ -1,0 +1,286 @@
+package dev.rollcall.agent.api.http.gateway;
+
+import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.WireFormat;
+import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.EtcdException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Translates proto3 JSON into an encoded protobuf message, without the objects of the message. Accepts what etcd accepts:
+ * field names as in the proto file or in camel case, numbers as text, names or numbers of enum values, and unknown fields.
+ * Errors have the texts of Go's {@code protojson}, which etcd returns.
+ */
+record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
+    /** Without limits of its own: the size of the text is limited, and {@link JsonSyntax} limits its depth. */
+    private static final StreamReadConstraints UNLIMITED = StreamReadConstraints.builder()
+            .maxNestingDepth(Integer.MAX_VALUE)
+            .maxNumberLength(Integer.MAX_VALUE)
+            .maxNameLength(Integer.MAX_VALUE)
+            .maxStringLength(Integer.MAX_VALUE)
+            .build();
+
+    private static final JsonFactory FACTORY = JsonFactory.builder()
+            .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
+            .streamReadConstraints(UNLIMITED)
+            .build();
+    /** Limit of protobuf's parser, which reads the message next. */
+    private static final int MAX_DEPTH = 100;
+
+    private static final Pattern NUMBER = Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]+)?");
+    /** No valid number is longer, and long ones are slow to convert. */
+    private static final int MAX_NUMBER_CHARACTERS = 100;
+
+    private static final int MAX_DIGITS = 20;
+    private static final BigInteger MAX_UINT64 = BigInteger.ONE.shiftLeft(64).subtract(BigInteger.ONE);
+    private static final BigInteger MIN_INT64 = BigInteger.valueOf(Long.MIN_VALUE);
+    private static final BigInteger MAX_INT64 = BigInteger.valueOf(Long.MAX_VALUE);
+
+    /**
+     * Returns the encoded message.
+     *
+     * @param value position of valid JSON in the text
+     * @throws EtcdException if the JSON does not fit to the message
+     */
+    static byte[] decode(Descriptor type, byte[] text, JsonSyntax.Value value) {
+        try {
+            // A shared factory would keep the field names, also unknown ones of any length.
+            JsonParser parser = FACTORY.copy().createParser(text, value.start(), value.end() - value.start());
+            return new JsonDecoder(text, value, parser).decode(type);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private byte[] decode(Descriptor type) throws IOException {
+        ByteArrayOutputStream message = new ByteArrayOutputStream();
+        try (parser) {
+            parser.nextToken();
+            readMessage(type, message, 1);
+        } catch (StreamConstraintsException refused) { // names with the same hash
+            throw new EtcdException(GrpcStatus.INVALID_ARGUMENT, "proto: " + refused.getOriginalMessage());
+        } catch (JacksonException malformed) {
+            throw error("syntax error ", tokenStart(), "invalid UTF-8 in string");
+        }
+        return message.toByteArray();
+    }
+
+    private void readMessage(Descriptor type, ByteArrayOutputStream out, int depth) throws IOException {
+        expect(JsonToken.START_OBJECT);
+        if (depth > MAX_DEPTH) {
+            throw new EtcdException(GrpcStatus.INVALID_ARGUMENT, "proto: exceeded max recursion depth");
+        }
+        long seenFields = 0;
+        long seenOneofs = 0;
+        while (parser.nextToken() != JsonToken.END_OBJECT) {
+            FieldDescriptor field = find(type, parser.currentName());
+            int name = tokenStart();
+            parser.nextToken();
+            if (field == null) {
+                parser.skipChildren();
+                continue;
+            }
+            long bit = 1L << field.getIndex();
+            if ((seenFields & bit) != 0) {
+                throw error("", name, "duplicate field " + raw(name));
+            }
+            seenFields |= bit;
+            if (parser.currentToken() == JsonToken.VALUE_NULL) {
+                continue;
+            }
+            if (field.isRepeated()) {
+                readList(field, out, depth);
+                continue;
+            }
+            if (field.getContainingOneof() != null) {
+                long oneof = 1L << field.getContainingOneof().getIndex();
+                if ((seenOneofs & oneof) != 0) {
+                    String group = field.getContainingOneof().getFullName();
+                    throw error("", name, "error parsing " + raw(name) + ", oneof " + group + " is already set");
+                }
+                seenOneofs |= oneof;
+            }
+            readValue(field, out, depth);
+        }
+    }
+
+    private static @Nullable FieldDescriptor find(Descriptor type, String name) {
+        for (FieldDescriptor field : type.getFields()) {
+            if (name.equals(field.getJsonName()) || name.equals(field.getName())) {
+                return field;
+            }
+        }
+        return null;
+    }
+
+    private void readList(FieldDescriptor field, ByteArrayOutputStream out, int depth) throws IOException {
+        expect(JsonToken.START_ARRAY);
+        while (parser.nextToken() != JsonToken.END_ARRAY) {
+            readValue(field, out, depth);
+        }
+    }
+
+    private void readValue(FieldDescriptor field, ByteArrayOutputStream out, int depth) throws IOException {
+        switch (field.getType()) {
+            case MESSAGE -> {
+                ByteArrayOutputStream message = new ByteArrayOutputStream();
+                readMessage(field.getMessageType(), message, depth + 1);
+                write(field, message.toByteArray(), out);
+            }
+            case BYTES -> write(field, readBytes(field), out);
+            case STRING -> write(field, readString(field), out);
+            case BOOL -> {
+                if (!parser.currentToken().isBoolean()) {
+                    throw invalidValue(field);
+                }
+                write(field, parser.getBooleanValue() ? 1 : 0, out);
+            }
+            case INT64 -> write(field, readInteger(field, MIN_INT64, MAX_INT64), out);
+            case UINT64 -> write(field, readInteger(field, BigInteger.ZERO, MAX_UINT64), out);
+            case ENUM -> readEnum(field, out);
+            default -> throw new IllegalStateException("no request has a field like " + field);
+        }
+    }
+
+    /** Writes a field, unless it has the default value, which proto3 omits. */
+    private static void write(FieldDescriptor field, byte[] bytes, ByteArrayOutputStream out) {
+        if (bytes.length > 0 || field.isRepeated() || field.hasPresence()) {
+            writeVarint((field.getNumber() << 3) | WireFormat.WIRETYPE_LENGTH_DELIMITED, out);
+            writeVarint(bytes.length, out);
+            out.writeBytes(bytes);
+        }
+    }
+
+    private static void write(FieldDescriptor field, long number, ByteArrayOutputStream out) {
+        if (number != 0 || field.isRepeated() || field.hasPresence()) {
+            writeVarint((field.getNumber() << 3) | WireFormat.WIRETYPE_VARINT, out);
+            writeVarint(number, out);
+        }
+    }
+
+    private static void writeVarint(long number, ByteArrayOutputStream out) {
+        long rest = number;
+        while ((rest & ~0x7fL) != 0) {
+            out.write((int) ((rest & 0x7f) | 0x80));
+            rest >>>= 7;
+        }
+        out.write((int) rest);
+    }
+
+    private byte[] readBytes(FieldDescriptor field) throws IOException {
+        if (parser.currentToken() != JsonToken.VALUE_STRING) {
+            throw invalidValue(field);
+        }
+        String base64 = parser.getText();
+        boolean url = base64.indexOf('-') >= 0 || base64.indexOf('_') >= 0;
+        try {
+            return (url ? Base64.getUrlDecoder() : Base64.getDecoder()).decode(base64);
+        } catch (IllegalArgumentException malformed) {
+            throw invalidValue(field);
+        }
+    }
+
+    private byte[] readString(FieldDescriptor field) throws IOException {
+        if (parser.currentToken() != JsonToken.VALUE_STRING
+                || !StandardCharsets.UTF_8.newEncoder().canEncode(parser.getText())) {
+            throw invalidValue(field);
+        }
+        return parser.getText().getBytes(StandardCharsets.UTF_8);
+    }
+
+    private void readEnum(FieldDescriptor field, ByteArrayOutputStream out) throws IOException {
+        if (parser.currentToken() != JsonToken.VALUE_STRING) {
+            BigInteger min = BigInteger.valueOf(Integer.MIN_VALUE);
+            write(field, readInteger(field, min, BigInteger.valueOf(Integer.MAX_VALUE)), out);
+            return;
+        }
+        EnumValueDescriptor named = field.getEnumType().findValueByName(parser.getText());
+        if (named != null) { // unknown names are ignored like unknown fields
+            write(field, named.getNumber(), out);
+        }
+    }
+
+    /** Reads a whole number in any notation, also as text. */
+    private long readInteger(FieldDescriptor field, BigInteger min, BigInteger max) throws IOException {
+        JsonToken token = parser.currentToken();
+        String digits = token.isNumeric() || token == JsonToken.VALUE_STRING ? parser.getText() : "";
+        if (digits.length() > MAX_NUMBER_CHARACTERS || !NUMBER.matcher(digits).matches()) {
+            throw invalidValue(field);
+        }
+        try {
+            BigDecimal number = new BigDecimal(digits);
+            long integerDigits = (long) number.precision() - number.scale();
+            if (number.signum() == 0) {
+                return 0;
+            }
+            // Otherwise an exponent such as 1e999999999 would take minutes.
+            if (integerDigits > 0 && integerDigits <= MAX_DIGITS) {
+                BigInteger integer = number.toBigIntegerExact();
+                if (integer.compareTo(min) >= 0 && integer.compareTo(max) <= 0) {
+                    return integer.longValue();
+                }
+            }
+        } catch (ArithmeticException | NumberFormatException notWhole) {
+            // The number has a fraction, or an exponent beyond those of BigDecimal.
+        }
+        throw invalidValue(field);
+    }
+
+    private EtcdException invalidValue(FieldDescriptor field) {
+        String type = field.getType().name().toLowerCase(java.util.Locale.ROOT);
+        int start = tokenStart();
+        return error("", start, "invalid value for " + type + " field " + field.getJsonName() + ": " + raw(start));
+    }
+
+    private void expect(JsonToken token) {
+        if (parser.currentToken() != token) {
+            throw error("syntax error ", tokenStart(), "unexpected token " + raw(tokenStart()));
+        }
+    }
+
+    /** @param position in the text, reported as line and column of the value */
+    private EtcdException error(String kind, int position, String message) {
+        String before = new String(text, value.start(), position - value.start(), StandardCharsets.UTF_8);
+        long line = before.chars().filter(c -> c == '\n').count() + 1;
+        int lineStart = before.lastIndexOf('\n') + 1;
+        int column = before.codePointCount(lineStart, before.length()) + 1;
+        return new EtcdException(
+                GrpcStatus.INVALID_ARGUMENT, "proto: " + kind + "(line " + line + ":" + column + "): " + message);
+    }
+
+    private int tokenStart() {
+        return value.start() + (int) parser.currentTokenLocation().getByteOffset();
+    }
+
+    /** Returns a token as the client wrote it. Objects and arrays are shown by their first character. */
+    private String raw(int start) {
+        int end = start + 1;
+        if (text[start] == '"') {
+            while (text[end] != '"') {
+                end += text[end] == '\\' ? 2 : 1;
+            }
+            end++;
+        } else if (text[start] != '{' && text[start] != '[') {
+            while (end < value.end() && " \t\r\n,]}".indexOf(text[end]) < 0) {
+                end++;
+            }
+        }
+        return new String(text, start, end - start, StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,115 @@
+package dev.rollcall.agent.api.http.request;
+
+import dev.rollcall.agent.api.http.PartStream;
+import dev.rollcall.agent.base.net.HostAddress;
+import dev.rollcall.agent.call.Caller;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.net.SocketAddress;
+import io.vertx.ext.web.RoutingContext;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** An HTTP request as adapters pass it to discovery: who has sent it, and whether it is still open. */
+public final class ApiRequest {
+    final RoutingContext context;
+
+    private ApiRequest(RoutingContext context) {
+        this.context = context;
+    }
+
+    public static ApiRequest of(RoutingContext context) {
+        return new ApiRequest(context);
+    }
+
+    public static Handler<RoutingContext> handler(Consumer<ApiRequest> handler) {
+        return context -> handler.accept(of(context));
+    }
+
+    /** Passes the request to its next handler when its caller is identified, or fails it. */
+    public void proceed(Future<?> identified) {
+        HttpServerRequest request = context.request();
+        if (!identified.isComplete() && !request.isEnded()) {
+            // The reader of the body resumes it. Without one, the body is dropped.
+            request.pause();
+            context.addHeadersEndHandler(sent -> {
+                if (!request.isEnded()) {
+                    request.resume();
+                }
+            });
+        }
+        identified.onComplete(known -> context.next(), context::fail);
+    }
+
+    /** See {@link Caller#ofDiscovery}. */
+    public Caller caller(boolean userNames) {
+        return Caller.ofDiscovery(context.request(), userNames);
+    }
+
+    /** Whether the request comes from the loopback interface or a unix socket. */
+    public boolean isLocal() {
+        HttpConnection connection = context.request().connection();
+        SocketAddress remote = connection.remoteAddress();
+        String host = remote == null ? null : remote.hostAddress();
+        return host == null ? connection.localAddress().isDomainSocket() : HostAddress.isLoopback(host);
+    }
+
+    public boolean hasHeader(String name) {
+        return context.request().headers().contains(name);
+    }
+
+    /** Returns method and path without the parameters, which can contain a token. */
+    public String route() {
+        return context.request().method() + " " + context.request().path();
+    }
+
+    /** Keeps one value of its class for the later handlers, and returns it. */
+    public <T> T attach(T value) {
+        context.put(value.getClass().getName(), value);
+        return value;
+    }
+
+    public <T> @Nullable T attached(Class<T> type) {
+        return context.get(type.getName());
+    }
+
+    /** Whether the response is complete, or the client is gone. */
+    public boolean isOver() {
+        return context.response().ended() || context.response().closed();
+    }
+
+    public void onStatus(IntConsumer listener) {
+        context.addHeadersEndHandler(sent -> listener.accept(context.response().getStatusCode()));
+    }
+
+    /** Asks the client for a token. */
+    public void challenge() {
+        if (!context.response().headWritten()) {
+            context.response().putHeader("WWW-Authenticate", "Bearer");
+        }
+    }
+
+    /** Sends an error, unless the response has begun. */
+    public void fail(Throwable cause) {
+        if (!context.response().headWritten()) {
+            context.fail(cause);
+        }
+    }
+
+    /** Runs a task that sends the body, unless the request asks only for headers. */
+    public void respond(Supplier<Future<Void>> body) {
+        (context.request().method().equals(HttpMethod.HEAD) ? context.response().end() : body.get())
+                .onFailure(this::fail);
+    }
+
+    /** See {@link PartStream#send}. */
+    public Future<Void> send(BooleanSupplier urgent, PartStream.Source source) {
+        return PartStream.send(context, urgent, source);
+    }
+}

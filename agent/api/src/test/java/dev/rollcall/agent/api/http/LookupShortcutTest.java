@@ -1,0 +1,41 @@
+package dev.rollcall.agent.api.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.rollcall.registry.fixture.Await;
+import io.vertx.core.Vertx;
+import io.vertx.ext.web.Router;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class LookupShortcutTest {
+    private static void mount(Vertx vertx, Router outer) {
+        var route = new LookupShortcut.Route(
+                "/s/", router -> router.get("/s/:name").handler(context -> context.end("lookup")));
+        var shortcut = new LookupShortcut(
+                vertx, List.of(), route, request -> request.response().end("other"));
+        outer.route().handler(context -> shortcut.handle(context.request()));
+    }
+
+    @Test
+    void takesOnlyPlainLookupsAndChecksThemLikeAllRequests() throws Exception {
+        Vertx vertx = Vertx.vertx();
+        try (RouteTestServer server = new RouteTestServer(vertx, LookupShortcutTest::mount)) {
+            assertEquals("lookup", server.get("/s/my.Web_1?tag=a/b").body());
+            for (String path : List.of("/s/", "/s/..", "/s/%2e%2e", "/s/web/instances", "/t/web")) {
+                assertEquals("other", server.get(path).body(), path);
+            }
+            assertEquals(
+                    "other",
+                    server.send("PUT /s/web HTTP/1.1\r\nHost: localhost\r\n").body());
+            assertEquals(400, server.get("/s/web?tag=%").status());
+            for (int repeated = 0; repeated < 2; repeated++) {
+                assertEquals(
+                        421,
+                        server.send("GET /s/web HTTP/1.1\r\nHost: evil.com\r\n").status());
+            }
+        } finally {
+            Await.value(vertx.close());
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package dev.rollcall.agent.base.store;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
+import java.util.List;
+
+/** Numbers that agents add to etcd's messages. A member adds one to a response only if the request has it too. */
+public enum PrivateField {
+    /** See {@link StoreIds}. */
+    STORE_ID(1_000),
+    /** In a member list: about how many agents with instances the cluster has. */
+    AGENTS(1_001),
+    /** With the remaining time of a lease: one more than the digest of its keys. The header then has the id of the store. */
+    LEASE_DIGEST(1_002),
+    /**
+     * In the request for a watch: the lease whose keys are watched instead of a range. The watch gets each change of a key that has this
+     * lease before or after it, if the user may read the key. The range must be empty, so that other servers refuse the request.
+     */
+    WATCHED_LEASE(1_003);
+
+    private final int number;
+
+    PrivateField(int number) {
+        this.number = number;
+    }
+
+    /** Returns the unknown fields of a message that has this field only. */
+    public UnknownFieldSet with(long value) {
+        var field = UnknownFieldSet.Field.newBuilder().addFixed64(value);
+        return UnknownFieldSet.newBuilder().addField(number, field.build()).build();
+    }
+
+    /** Returns 0 if the message lacks the field. */
+    public long of(Message message) {
+        List<Long> values = message.getUnknownFields().getField(number).getFixed64List();
+        return values.isEmpty() ? 0 : values.get(0);
+    }
+}

@@ -1,7 +1,0 @@
-/** The registry of metrics. */
-@NullMarked
-@API(status = API.Status.INTERNAL)
-package dev.rollcall.agent.metrics;
-
-import org.apiguardian.api.API;
-import org.jspecify.annotations.NullMarked;

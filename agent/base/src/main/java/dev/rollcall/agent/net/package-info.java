@@ -1,7 +1,0 @@
-/** Host name resolution and TCP settings. */
-@NullMarked
-@API(status = API.Status.INTERNAL)
-package dev.rollcall.agent.net;
-
-import org.apiguardian.api.API;
-import org.jspecify.annotations.NullMarked;

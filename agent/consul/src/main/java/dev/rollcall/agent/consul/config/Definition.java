@@ -1,0 +1,274 @@
+package dev.rollcall.agent.consul.config;
+
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.GoDuration;
+import dev.rollcall.agent.base.Spelling;
+import dev.rollcall.agent.consul.http.CheckBody;
+import dev.rollcall.agent.consul.http.ServiceBody;
+import dev.rollcall.agent.consul.http.common.JsonBody;
+import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceDefinition;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts a service or a check of a file to the body of a request that would register it, and that body as the agent converts
+ * a request. What a request may not have is left out with a warning.
+ *
+ * @param agent name of this agent
+ */
+record Definition(String agent, List<String> warnings) {
+    static final String REPEATED = " is repeated, and only its last value counts: remove the others";
+
+    private static final String MESH = "there is no service mesh";
+    private static final JsonObject DEFAULT_WEIGHTS = JsonObject.of("passing", 1, "warning", 1);
+
+    private enum Type {
+        TEXT,
+        TEXTS,
+        NUMBER,
+        FLAG,
+        DURATION,
+        /** The caller reads it. */
+        OTHER
+    }
+
+    /** The fields that a kind of block can have. */
+    private static final class Schema {
+        final List<String> names = new ArrayList<>();
+        final Map<String, Type> types = new HashMap<>();
+
+        Schema with(Type type, String list) {
+            for (String name : list.split(" ", -1)) {
+                names.add(name);
+                types.put(JsonBody.normalized(name), type);
+            }
+            return this;
+        }
+    }
+
+    private static final Schema SERVICE = new Schema()
+            .with(Type.TEXT, "id name address socket_path")
+            .with(Type.TEXTS, "tags")
+            .with(Type.NUMBER, "port")
+            .with(Type.FLAG, "enable_tag_override")
+            .with(Type.OTHER, "meta tagged_addresses weights locality check checks")
+            .with(Type.OTHER, "kind connect proxy proxy_destination ports token namespace partition");
+    private static final Schema CHECK = new Schema()
+            .with(Type.TEXT, "id check_id name notes service_id status http method body tcp grpc tls_server_name")
+            .with(Type.TEXT, "docker_container_id")
+            .with(Type.TEXTS, "args script_args")
+            .with(Type.NUMBER, "success_before_passing failures_before_warning failures_before_critical")
+            .with(Type.FLAG, "disable_redirects tcp_use_tls grpc_use_tls tls_skip_verify h2ping_use_tls")
+            .with(Type.DURATION, "interval timeout ttl deregister_critical_service_after")
+            .with(Type.OTHER, "header script udp h2ping os_service alias_node alias_service")
+            .with(Type.OTHER, "shell output_max_size token namespace partition");
+    private static final Schema WEIGHTS = new Schema().with(Type.NUMBER, "passing warning");
+    private static final Schema LOCALITY = new Schema().with(Type.TEXT, "region zone");
+    private static final Schema ADDRESS =
+            new Schema().with(Type.TEXT, "address").with(Type.NUMBER, "port");
+    private static final Schema PORT =
+            new Schema().with(Type.TEXT, "name").with(Type.NUMBER, "port").with(Type.FLAG, "default");
+
+    /**
+     * A service.
+     *
+     * @param id its id in Consul's API
+     * @param definition null if the service is left out
+     */
+    record Service(String id, @Nullable ServiceDefinition definition) {}
+
+    /**
+     * A check that is not part of a service's block.
+     *
+     * @param serviceId empty for a check of the node
+     */
+    record Check(String serviceId, CheckDefinition definition) {}
+
+    Service service(Field block) throws ConfigException {
+        List<Field> others = new ArrayList<>();
+        JsonObject body = read(block, SERVICE, others);
+        String id = new JsonBody(body).firstText("id", "name");
+        for (Field field : others) {
+            if (field.key().equals("kind") && !List.of("", "typical").contains(field.text())) {
+                warnings.add(field.place() + ": this service is not registered, because of its 'kind': " + MESH);
+                return new Service(id, null);
+            }
+        }
+        List<Field> checks = new ArrayList<>();
+        JsonArray ports = new JsonArray();
+        List<Field> lastChecks = new ArrayList<>();
+        for (Field field : others) {
+            switch (field.key()) {
+                case "checks" -> checks.addAll(field.blocks());
+                // Unlike in a request, it counts after the list, which decides the default ids.
+                case "check" -> lastChecks.addAll(field.blocks());
+                case "meta" -> textMap(field).forEach(part(body, "meta")::put);
+                case "locality" -> part(body, "locality").mergeIn(read(field, LOCALITY, List.of()));
+                case "weights" -> body.put("weights", DEFAULT_WEIGHTS.copy().mergeIn(read(field, WEIGHTS, List.of())));
+                case "taggedaddresses" -> {
+                    for (Field address : field.fields()) {
+                        part(body, "taggedaddresses").put(address.name(), read(address, ADDRESS, List.of()));
+                    }
+                }
+                case "ports" -> {
+                    for (Field port : field.blocks()) {
+                        ports.add(read(port, PORT, List.of()));
+                    }
+                }
+                case "kind" -> {
+                    // Already read.
+                }
+                default -> ignore(field);
+            }
+        }
+        checks.addAll(lastChecks);
+        body.put("checks", checksOfService(checks, id)).put("ports", ports);
+        return new Service(id, convert(block, () -> ServiceBody.parse(new JsonBody(body), agent)));
+    }
+
+    /** A check that is left out still counts for the default ids of the others, by which clients report to them. */
+    private JsonArray checksOfService(List<Field> blocks, String serviceId) throws ConfigException {
+        List<Field> checks = blocks.stream().filter(Field::isSet).toList();
+        JsonArray bodies = new JsonArray();
+        for (int number = 1; number <= checks.size(); number++) {
+            Field block = checks.get(number - 1);
+            JsonObject body = checkBody(block);
+            if (body != null) {
+                String defaultId = ServiceBody.checkId(serviceId, number, checks.size());
+                bodies.add(
+                        body.put("checkid", parseCheck(block, body, defaultId).id()));
+            }
+        }
+        return bodies;
+    }
+
+    /** Returns null if the check is left out. */
+    @Nullable
+    Check check(Field block) throws ConfigException {
+        JsonObject body = block.isSet() ? checkBody(block) : null;
+        if (body == null) {
+            return null;
+        }
+        String id = new JsonBody(body).firstText("checkid", "id", "name");
+        if (id.isEmpty()) {
+            throw block.wrong("this check needs an 'id' or a 'name'");
+        }
+        return new Check(body.getString("serviceid", ""), parseCheck(block, body, id));
+    }
+
+    private static CheckDefinition parseCheck(Field block, JsonObject body, String defaultId) throws ConfigException {
+        return convert(block, () -> CheckBody.parse(new JsonBody(body), defaultId, ""));
+    }
+
+    private @Nullable JsonObject checkBody(Field block) throws ConfigException {
+        List<Field> others = new ArrayList<>();
+        JsonObject body = read(block, CHECK, others);
+        for (Field field : others) {
+            if (field.isSet()
+                    && CheckBody.OTHER_TYPES.stream().map(JsonBody::normalized).anyMatch(field.key()::equals)) {
+                warnings.add(field.place() + ": this check is left out, because " + field.shown()
+                        + " is not supported, so that its failures go unnoticed: use http, tcp, grpc, args or ttl");
+                return null;
+            }
+        }
+        for (Field field : others) {
+            if (field.key().equals("header")) {
+                for (Field header : field.fields()) {
+                    part(body, "header").put(header.name(), new JsonArray(header.texts()));
+                }
+            } else {
+                ignore(field);
+            }
+        }
+        if (!body.getString("dockercontainerid", "").isEmpty()) {
+            warnings.add(
+                    block.place() + ": this check runs 'docker exec', for which a stopped container is only a warning:"
+                            + " add a tcp check to stop its traffic");
+        }
+        return body;
+    }
+
+    private void ignore(Field field) throws ConfigException {
+        String reason = switch (field.key()) {
+            case "connect", "proxy", "proxydestination" -> MESH;
+            case "token" -> "the agent registers its services as --agent-user";
+            case "namespace", "partition" -> "there are no namespaces and partitions";
+            case "shell" -> "'args' is run without one";
+            default -> "it has no meaning here";
+        };
+        if (field.isSet() && !field.value().equals("default")) {
+            String inner = field.key().equals("connect") && !field.fields().isEmpty()
+                    ? " with " + field.fields().get(0).shown()
+                    : "";
+            warnings.add(field.place() + ": " + field.shown() + inner + " is ignored: " + reason);
+        }
+    }
+
+    /**
+     * Returns the simple fields of a block, by their normalized names.
+     *
+     * @param others receives the other fields
+     */
+    private JsonObject read(Field block, Schema schema, List<Field> others) throws ConfigException {
+        JsonObject body = new JsonObject();
+        for (Field field : block.fields()) {
+            Type type = schema.types.get(field.key());
+            if (type == null) {
+                String nearest = Spelling.nearest(field.name(), schema.names);
+                throw field.wrong("unknown key " + field.shown() + " in " + block.shown()
+                        + (nearest == null ? ": remove it" : ": did you mean '" + nearest + "'?"));
+            }
+            if (body.containsKey(field.key())) {
+                warnings.add(field.place() + ": " + field.shown() + REPEATED);
+            }
+            switch (type) {
+                case TEXT -> body.put(field.key(), field.text());
+                case TEXTS -> body.put(field.key(), new JsonArray(field.texts()));
+                case NUMBER -> body.put(field.key(), field.number());
+                case FLAG -> body.put(field.key(), field.flag());
+                case DURATION -> body.put(field.key(), duration(field));
+                case OTHER -> others.add(field);
+            }
+        }
+        return body;
+    }
+
+    private static String duration(Field field) throws ConfigException {
+        if (field.value() instanceof String text && (text.isEmpty() || GoDuration.parse(text) != null)) {
+            return text;
+        }
+        throw field.wrong(field.shown() + " has to be a number with a unit in quotes, such as \"10s\" or \"5m\"");
+    }
+
+    static Map<String, String> textMap(Field field) throws ConfigException {
+        Map<String, String> map = new LinkedHashMap<>();
+        for (Field entry : field.fields()) {
+            map.put(entry.name(), entry.text());
+        }
+        return map;
+    }
+
+    private static JsonObject part(JsonObject body, String name) {
+        if (!body.containsKey(name)) {
+            body.put(name, new JsonObject());
+        }
+        return body.getJsonObject(name);
+    }
+
+    static <T> T convert(Field block, Supplier<T> conversion) throws ConfigException {
+        try {
+            return conversion.get();
+        } catch (InvalidServiceException e) {
+            throw block.wrong(String.valueOf(e.getMessage()).replaceAll("://[^/@\\s]+@", "://(hidden)@"));
+        }
+    }
+}

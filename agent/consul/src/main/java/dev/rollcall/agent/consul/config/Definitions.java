@@ -1,0 +1,139 @@
+package dev.rollcall.agent.consul.config;
+
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.discovery.definition.ServiceSource.Configured;
+import dev.rollcall.registry.local.NodeSettings;
+import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.ServiceDefinition;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** Combines definition files as Consul does: a later definition replaces an earlier one with the same id. */
+final class Definitions {
+    private final Configured others;
+    private final List<String> warnings;
+    private final Definition definition;
+    private final Map<String, Definition.Service> services = new LinkedHashMap<>();
+    private final Map<String, Field> serviceBlocks = new HashMap<>();
+    private final Map<String, Definition.Check> checks = new LinkedHashMap<>();
+    private final Map<String, Field> checkBlocks = new LinkedHashMap<>();
+    private final Map<String, String> nodeMeta = new LinkedHashMap<>();
+    private NodeSettings node;
+
+    /**
+     * @param agent name of this agent
+     * @param others what flags and other files define
+     * @param warnings receives a warning for all that has no effect
+     */
+    Definitions(String agent, Configured others, List<String> warnings) {
+        this.others = others;
+        this.node = others.node();
+        this.warnings = warnings;
+        this.definition = new Definition(agent, warnings);
+    }
+
+    /** Adds the next file. */
+    void read(Path file, String text) throws ConfigException {
+        // The parser of HCL takes JSON too.
+        boolean json = file.toString().endsWith(".json") || text.stripLeading().startsWith("{");
+        List<Field> settings = new ArrayList<>();
+        List<Field> single = new ArrayList<>();
+        for (Field field : json ? JsonFile.parse(file, text, warnings) : HclFile.parse(file, text)) {
+            switch (field.key()) {
+                case "services", "checks" -> add(field);
+                case "service", "check" -> single.add(field);
+                case "nodemeta" -> {
+                    nodeMeta.putAll(Definition.textMap(field));
+                    changeNode(field, node.checks());
+                }
+                case "nodeid" -> {
+                    String id = field.text();
+                    node = Definition.convert(field, () -> new NodeSettings(id, node.meta(), node.checks()));
+                }
+                default -> settings.add(field);
+            }
+        }
+        for (Field field : single) {
+            add(field);
+        }
+        warnings.addAll(AgentSettings.warnings(settings));
+    }
+
+    private void add(Field field) throws ConfigException {
+        for (Field block : field.blocks()) {
+            if (field.key().startsWith("service")) {
+                Definition.Service service = definition.service(block);
+                services.put(service.id(), service);
+                place(serviceBlocks, service.id(), block);
+            } else {
+                Definition.Check check = definition.check(block);
+                if (check != null) {
+                    checks.put(check.definition().id(), check);
+                    place(checkBlocks, check.definition().id(), block);
+                }
+            }
+        }
+    }
+
+    private void place(Map<String, Field> blocks, String id, Field block) {
+        Field earlier = blocks.put(id, block);
+        if (earlier != null) {
+            warnings.add(block.place() + ": this definition replaces the one in " + earlier.place()
+                    + ", which has the same id '" + id + "'");
+        }
+    }
+
+    /** Returns the definitions of all sources, with each check added to its service or to the node. */
+    Configured combined() throws ConfigException {
+        for (ServiceDefinition other : others.services()) {
+            Field block = other.id() == null ? null : serviceBlocks.get(other.registeredId());
+            if (block != null) {
+                throw block.wrong("--service or --services-file has the id '" + other.registeredId()
+                        + "' too: remove one of them");
+            }
+        }
+        Map<String, ServiceDefinition> all = new LinkedHashMap<>();
+        services.forEach((id, service) -> {
+            if (service.definition() != null) {
+                all.put(id, service.definition());
+            }
+        });
+        for (Map.Entry<String, Field> each : checkBlocks.entrySet()) {
+            attach(each.getKey(), each.getValue(), all);
+        }
+        return new Configured(
+                Stream.concat(others.services().stream(), all.values().stream()).toList(), node);
+    }
+
+    private void attach(String id, Field block, Map<String, ServiceDefinition> all) throws ConfigException {
+        Definition.Check check = Objects.requireNonNull(checks.get(id));
+        ServiceDefinition service = all.get(check.serviceId());
+        if (service != null) {
+            List<CheckDefinition> its = new ArrayList<>(service.checks());
+            its.removeIf(other -> other.id().equals(id));
+            its.add(check.definition());
+            all.put(check.serviceId(), Definition.convert(block, () -> service.withChecks(its)));
+        } else if (services.containsKey(check.serviceId())) {
+            warnings.add(block.place() + ": this check is left out, like its service");
+        } else if (check.serviceId().isEmpty()) {
+            Stream<CheckDefinition> ofNode = Stream.concat(node.checks().stream(), Stream.of(check.definition()));
+            changeNode(block, ofNode.toList());
+        } else {
+            throw block.wrong("no file of --config-dir defines a service with the id '" + check.serviceId()
+                    + "': correct 'service_id'");
+        }
+    }
+
+    /** As in Consul, the metadata of flags overrides that of files. */
+    private void changeNode(Field field, List<CheckDefinition> nodeChecks) throws ConfigException {
+        Map<String, String> meta = new HashMap<>(nodeMeta);
+        meta.putAll(others.node().meta());
+        node = Definition.convert(field, () -> new NodeSettings(node.id(), meta, nodeChecks));
+    }
+}

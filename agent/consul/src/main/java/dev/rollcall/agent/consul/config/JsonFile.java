@@ -1,0 +1,95 @@
+package dev.rollcall.agent.consul.config;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.core.io.JsonEOFException;
+import dev.rollcall.agent.base.ConfigException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Parses a JSON file into fields with their lines. As in Consul, null is the same as a missing field. */
+record JsonFile(Path file, JsonParser parser, List<String> warnings) {
+    private static final StreamReadConstraints LIMITS =
+            StreamReadConstraints.builder().maxNestingDepth(Field.MAX_DEPTH).build();
+    private static final JsonFactory FACTORY =
+            JsonFactory.builder().streamReadConstraints(LIMITS).build();
+
+    static List<Field> parse(Path file, String text, List<String> warnings) throws ConfigException {
+        try (JsonParser parser = FACTORY.createParser(text)) {
+            return new JsonFile(file, parser, warnings).root();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private List<Field> root() throws ConfigException {
+        try {
+            JsonToken first = parser.nextToken();
+            if (first == null) {
+                return List.of();
+            }
+            if (first != JsonToken.START_OBJECT) {
+                throw wrong("the file has to be an object, such as {\"service\": {..}}");
+            }
+            List<Field> fields = block().fields();
+            if (parser.nextToken() != null) {
+                throw wrong("text follows the object: for several services, use {\"services\": [..]}");
+            }
+            return fields;
+        } catch (JsonEOFException e) {
+            throw wrong("the file ends too early: a quote, a bracket or a brace is missing");
+        } catch (StreamConstraintsException e) {
+            throw wrong("the JSON is nested too deeply, or a number or a name is too long");
+        } catch (IOException e) {
+            // The message of the parser would quote the file, which can have secrets.
+            throw wrong("invalid JSON: check the commas and quotes here and before; comments need a file in HCL");
+        }
+    }
+
+    private Field.Block block() throws IOException {
+        Map<String, Field> fields = new LinkedHashMap<>();
+        for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
+            int line = parser.currentTokenLocation().getLineNr();
+            if (parser.nextToken() != JsonToken.VALUE_NULL) {
+                Field field = new Field(name, value(name), file, line);
+                if (fields.put(name, field) != null) {
+                    warnings.add(field.place() + ": " + field.shown() + Definition.REPEATED);
+                }
+            }
+        }
+        return new Field.Block(List.copyOf(fields.values()));
+    }
+
+    private Object value(String name) throws IOException {
+        return switch (parser.currentToken()) {
+            case START_OBJECT -> block();
+            case START_ARRAY -> {
+                List<Field> items = new ArrayList<>();
+                while (parser.nextToken() != JsonToken.END_ARRAY) {
+                    int line = parser.currentTokenLocation().getLineNr();
+                    if (parser.currentToken() != JsonToken.VALUE_NULL) {
+                        items.add(new Field(name, value(name), file, line));
+                    }
+                }
+                yield new Field.Items(items);
+            }
+            case VALUE_TRUE, VALUE_FALSE -> parser.getBooleanValue();
+            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> parser.getNumberValue();
+            default -> parser.getText();
+        };
+    }
+
+    private ConfigException wrong(String what) {
+        JsonLocation at = parser.currentLocation();
+        return new ConfigException(Field.place(file, at.getLineNr()) + ", column " + at.getColumnNr() + ": " + what);
+    }
+}

@@ -1,0 +1,286 @@
+package dev.rollcall.agent.consul.http;
+
+import dev.rollcall.agent.api.http.ListResponses;
+import dev.rollcall.agent.api.http.Parameters;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.consul.http.common.CommonParameters;
+import dev.rollcall.agent.consul.http.common.ConsulResponse;
+import dev.rollcall.agent.consul.http.query.Schema;
+import dev.rollcall.agent.consul.http.query.TableQueries;
+import dev.rollcall.agent.consul.http.query.TableQueries.Elements;
+import dev.rollcall.agent.consul.http.query.Topic;
+import dev.rollcall.agent.discovery.access.ReadScope;
+import dev.rollcall.agent.discovery.catalog.Catalog;
+import dev.rollcall.agent.discovery.catalog.PagedList;
+import dev.rollcall.agent.discovery.catalog.Selection;
+import dev.rollcall.common.text.Labels;
+import dev.rollcall.registry.agents.NodeList;
+import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.model.Footprint;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.ServiceView;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonArray;
+import io.vertx.ext.web.RoutingContext;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The routes of {@code /v1/catalog} and {@code /v1/health} that list services and their instances. */
+record CatalogRoutes(
+        TableQueries queries, NodeRoutes byNode, @Nullable NodeList nodes, AgentInfo agent, ServiceTags serviceTags) {
+    private static final Elements<ServiceEntry> HEALTH =
+            new Elements<>(Schema.HEALTH, ServiceEntry::healthJson, ServiceEntry::healthJsonForFilter);
+    private static final Elements<ServiceEntry> HEALTH_OF_AGENT =
+            new Elements<>(Schema.HEALTH, ServiceEntry::healthJson);
+    private static final Elements<ServiceEntry> CATALOG = new Elements<>(Schema.CATALOG, ServiceEntry::catalogJson);
+
+    /** @param nodes null for another site */
+    static CatalogRoutes of(TableQueries queries, @Nullable NodeList nodes, AgentInfo agent, CheckDefinitions checks) {
+        CatalogViews views = new CatalogViews(queries.catalog(), queries.catalog()::all, nodes, agent);
+        NodeRoutes byNode = new NodeRoutes(queries.catalog(), views, queries, checks);
+        return new CatalogRoutes(queries, byNode, nodes, agent, new ServiceTags());
+    }
+
+    void datacenters(RoutingContext context) {
+        ConsulResponse.json(context, new JsonArray(queries.lookup().directory().names()));
+    }
+
+    /** Returns the same routes for another site, or for all. */
+    CatalogRoutes at(String site, Catalog ofSite) {
+        return of(queries.of(site, ofSite), null, agent, byNode.definitions());
+    }
+
+    /** Returns the same routes for a part of the services, with indexes of their own. */
+    CatalogRoutes over(Function<ApiRequest, Future<Selection>> services) {
+        Catalog catalog = queries.catalog();
+        TableQueries own = queries.of("", catalog);
+        CatalogViews views = new CatalogViews(catalog, services, null, agent);
+        return new CatalogRoutes(
+                own, new NodeRoutes(catalog, views, own, byNode.definitions()), null, agent, serviceTags);
+    }
+
+    static boolean isOfServers(RoutingContext context) {
+        return context.pathParam("name").equalsIgnoreCase(Nodes.SERVICE);
+    }
+
+    void services(RoutingContext context) {
+        Catalog catalog = queries.catalog();
+        TableQueries.checkFilter(context, CATALOG);
+        SiteDirectory sites = queries.lookup().directory();
+        String site = CommonParameters.site(context);
+        // A filter can test any field of an instance. The shared tags are those of all services, with their failovers.
+        if (TableQueries.hasFilter(context)
+                || (!site.isEmpty() && sites.isOwn(site) && !sites.links().isEmpty())
+                || context.request().params().contains("node-meta")
+                || !ReadScope.of(ApiRequest.of(context)).isOpen()
+                || !catalog.isLocal()) {
+            queries.await(context, byNode.views().topic(context), view -> sendMatching(context, view));
+            return;
+        }
+        Future<Boolean> hasServers = nodes == null || agent.server().getAsBoolean()
+                ? Future.succeededFuture(nodes != null)
+                : nodes.servers().map(servers -> !servers.isEmpty());
+        Topic<Selection> topic = new Topic<>(
+                () -> catalog.all(ApiRequest.of(context)),
+                all -> all.paged() ? all.index() : serviceTags.of(all).index(),
+                catalog::subscribe);
+        Consumer<Boolean> respond = servers -> queries.await(context, topic, all -> {
+            if (all.paged()) {
+                TableQueries.read(context, byNode.views().read(context), view -> sendMatching(context, view));
+            } else {
+                Supplier<Iterator<Buffer>> parts =
+                        () -> tagsFormat(context).parts(tags(all, servers).iterator());
+                queries.sendShared(context, serviceTags.of(all), parts);
+            }
+        });
+        TableQueries.read(context, hasServers, respond);
+    }
+
+    private static Stream<Map.Entry<String, SortedSet<String>>> tags(Selection all, boolean withServers) {
+        boolean missing = withServers
+                && all.services().stream().noneMatch(view -> view.name().equals(Nodes.SERVICE));
+        Map<String, SortedSet<String>> servers = missing ? Map.of(Nodes.SERVICE, new TreeSet<>()) : Map.of();
+        Stream<List<Instance>> services =
+                all.services().stream().map(view -> view.routed().instances());
+        return Stream.concat(Stream.of(servers), services.map(ServiceTags::of))
+                .flatMap(names -> names.entrySet().stream());
+    }
+
+    private void sendMatching(RoutingContext context, CatalogView view) {
+        Predicate<ServiceEntry> nodeMeta = nodeMeta(context);
+        Function<CatalogView, Future<List<Map.Entry<String, SortedSet<String>>>>> matching =
+                some -> queries.matching(context, CATALOG, some.entries(context).filter(nodeMeta))
+                        .map(entries -> tags(entries.stream()).toList());
+        Function<List<ServiceView>, CatalogView> pages = view.pages();
+        if (pages == null) {
+            Stream<ServiceEntry> all = view.entries(context).filter(nodeMeta);
+            queries.select(context, CATALOG, all, found -> queries.send(context, tagsFormat(context), tags(found)));
+        } else {
+            queries.send(context, new PagedList<>(tagsFormat(context), pages.andThen(matching), this::joined));
+        }
+    }
+
+    /** Returns the tags of the services of these instances, in the order of the services. */
+    private static Stream<Map.Entry<String, SortedSet<String>>> tags(Stream<ServiceEntry> entries) {
+        Map<String, List<Instance>> byService = entries.map(ServiceEntry::instance)
+                .collect(Collectors.groupingBy(Instance::service, LinkedHashMap::new, Collectors.toList()));
+        return byService.values().stream().flatMap(instances -> ServiceTags.of(instances).entrySet().stream());
+    }
+
+    private Map.@Nullable Entry<String, SortedSet<String>> joined(
+            Map.Entry<String, SortedSet<String>> last, Map.Entry<String, SortedSet<String>> next) {
+        if (!last.getKey().equals(next.getKey())) {
+            return null;
+        }
+        last.getValue().addAll(next.getValue());
+        queries.catalog().scans().requireRoom(Footprint.of(last.getValue().toArray(String[]::new)));
+        return last;
+    }
+
+    private static ListResponses.Format<Map.Entry<String, SortedSet<String>>> tagsFormat(RoutingContext context) {
+        String space = context.request().params().contains("pretty") ? "\n  " : "";
+        return new ListResponses.Format<>(
+                "{", "}", service -> encode(space + Json.encode(service.getKey()), service.getValue()));
+    }
+
+    /** The tags of one service can be most of the table, so each is a piece of its own. */
+    private static Iterator<String> encode(String name, SortedSet<String> tags) {
+        if (tags.isEmpty()) {
+            return List.of(name + ":[]").iterator();
+        }
+        return tags.stream()
+                .map(tag -> (tag.equals(tags.first()) ? name + ":[" : ",")
+                        + Json.encode(tag)
+                        + (tag.equals(tags.last()) ? "]" : ""))
+                .iterator();
+    }
+
+    /** Instances of one service in any status. */
+    void service(RoutingContext context) {
+        Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
+        list(context, CATALOG, (view, entries) -> entries.get().filter(selected), SplitEntries::of);
+    }
+
+    /** Instances of one service with their health checks. */
+    void health(RoutingContext context) {
+        boolean onlyPassing = Parameters.flag(context, "passing");
+        Predicate<ServiceEntry> passing =
+                entry -> Check.worst(entry.allChecks()).equals(Check.PASSING);
+        Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
+        String filter = context.request().getParam("filter", "");
+        boolean namesAgent = filter.toLowerCase(Locale.ROOT).contains("serf");
+        list(
+                context,
+                namesAgent ? HEALTH_OF_AGENT : HEALTH,
+                (view, entries) -> entries.get().filter(onlyPassing ? selected.and(passing) : selected),
+                (view, found) -> SplitEntries.of(view, found).filter(entry -> !onlyPassing || !entry.withheld()));
+    }
+
+    void checksOfService(RoutingContext context) {
+        Predicate<ServiceEntry> selected = nodeMeta(context);
+        Function<ServiceEntry, Stream<Check>> checks = entry -> Stream.concat(
+                entry.checks().stream(), entry.withheld() ? Stream.of(Check.ofWithheld(entry)) : Stream.empty());
+        list(
+                context,
+                NodeRoutes.CHECKS,
+                (view, all) -> SplitEntries.of(view, all).filter(selected).flatMap(checks),
+                (view, all) -> all.get());
+    }
+
+    /** @param split applies the split to the content that has passed the filter */
+    private <T> void list(
+            RoutingContext context,
+            Elements<T> elements,
+            BiFunction<ServiceView, Supplier<Stream<ServiceEntry>>, Stream<T>> content,
+            BiFunction<ServiceView, Supplier<Stream<T>>, Stream<T>> split) {
+        if (isOfServers(context)) {
+            Predicate<Instance> named = instance -> instance.service().equals(Nodes.SERVICE);
+            TableQueries.read(
+                    context,
+                    ReadScope.of(ApiRequest.of(context)).require(Nodes.SERVICE).map(true),
+                    permitted -> byNode.listAll(
+                            context,
+                            elements,
+                            (view, read) -> content.apply(
+                                    ServiceView.of(Nodes.SERVICE, 0, List.of()), () -> view.entries(named))));
+            return;
+        }
+        TableQueries.checkFilter(context, elements);
+        Topic<Lookup.Found> topic = Topic.service(context, queries.lookup(), Labels.of(context.pathParam("name")));
+        queries.await(context, topic, found -> {
+            ServiceView view = mayFailOver(context) ? found.view().routed(subsetOf(context)) : found.view();
+            byNode.definitions().read(context, elements.equals(CATALOG) ? List.of() : List.of(view), read -> {
+                Supplier<Stream<T>> entries =
+                        () -> content.apply(view, () -> nearFirst(context, view).map(entry -> entry.with(read)));
+                if (TableQueries.hasFilter(context)) {
+                    TableQueries.read(context, queries.matching(context, elements, entries.get()), some -> {
+                        Stream<T> shown = split.apply(view, some::stream);
+                        queries.send(context, TableQueries.format(context, elements), shown);
+                    });
+                } else {
+                    queries.list(context, read.isEmpty() ? view : read, elements, () -> split.apply(view, entries));
+                }
+            });
+        });
+    }
+
+    private static boolean mayFailOver(RoutingContext context) {
+        return CommonParameters.site(context).isEmpty()
+                && !context.request().params().contains("node-meta")
+                && !Target.selectsSubset(context.request().getParam("filter", ""));
+    }
+
+    /** Traefik asks for each service with the tag that exposes it, such as {@code traefik.enable=true}. That names no subset. */
+    private static List<String> subsetOf(RoutingContext context) {
+        return tagsOf(context).stream()
+                .filter(tag -> !tag.endsWith(".enable=true"))
+                .toList();
+    }
+
+    private static List<String> tagsOf(RoutingContext context) {
+        return context.request().params().getAll("tag").stream()
+                .filter(tag -> !tag.isEmpty())
+                .toList();
+    }
+
+    /** There are no network coordinates, so {@code near} only moves the instances of its node to the front. */
+    private Stream<ServiceEntry> nearFirst(RoutingContext context, ServiceView view) {
+        String near = context.request().getParam("near", "");
+        String node = near.equals("_agent") ? agent.name() : near;
+        return view.instances().stream()
+                .sorted(Comparator.comparing((Instance one) -> !one.agent().id().equalsIgnoreCase(node))
+                        .thenComparing(one -> one.agent().id(), String.CASE_INSENSITIVE_ORDER)
+                        .thenComparing(Instance::registeredId, String.CASE_INSENSITIVE_ORDER))
+                .map(ServiceEntry.in(view, agent.datacenter(), view.index()));
+    }
+
+    /** Selects instances that have all tags of the request, in any case. */
+    private static Predicate<ServiceEntry> tags(RoutingContext context) {
+        List<String> tags = tagsOf(context);
+        return entry -> tags.stream().allMatch(entry.instance()::hasTag);
+    }
+
+    private static Predicate<ServiceEntry> nodeMeta(RoutingContext context) {
+        Predicate<Node> selected = Node.withMeta(context);
+        return entry -> selected.test(entry.node());
+    }
+}

@@ -1,0 +1,208 @@
+package dev.rollcall.agent.consul.http;
+
+import dev.rollcall.agent.api.http.AllowedMethods;
+import dev.rollcall.agent.api.http.CrossOriginFilter;
+import dev.rollcall.agent.api.http.ListResponses;
+import dev.rollcall.agent.api.http.LookupShortcut;
+import dev.rollcall.agent.api.http.body.BodyMemory;
+import dev.rollcall.agent.api.http.body.BodyReader;
+import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.consul.http.common.BlockingQueries;
+import dev.rollcall.agent.consul.http.common.CommonParameters;
+import dev.rollcall.agent.consul.http.common.ConsulErrors;
+import dev.rollcall.agent.consul.http.common.ConsulResponse;
+import dev.rollcall.agent.consul.http.common.JsonBody;
+import dev.rollcall.agent.consul.http.common.ProcessRoutes;
+import dev.rollcall.agent.consul.http.query.TableQueries;
+import dev.rollcall.agent.discovery.access.Gate;
+import dev.rollcall.agent.discovery.catalog.Catalog;
+import dev.rollcall.agent.discovery.registration.ExternalRegistrar;
+import dev.rollcall.agent.discovery.registration.Registrar;
+import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.agents.NodeList;
+import dev.rollcall.registry.model.Status;
+import io.vertx.core.Handler;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.ext.web.Route;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.function.UnaryOperator;
+
+/**
+ * Routes of Consul's HTTP API for service discovery, so that clients of Consul work without changes. One object can serve
+ * the routers of several event loops; its limits apply to all of them together.
+ */
+public final class ConsulRoutes {
+    /**
+     * Maximum number of lists being sent; further ones get 503. A change can wake all blocking queries at the same time, so
+     * the limit is the same. The client port limits the memory of unread responses.
+     */
+    private static final int MAX_LISTS = BlockingQueries.MAX;
+
+    /** As in Consul. */
+    static final int MAX_BODY_BYTES = 512 << 10;
+
+    /** Parts of Consul that this agent does not have. */
+    private static final String UNSUPPORTED = """
+            acl config connect coordinate discovery-chain event exported-services imported-services intentions internal
+            namespace namespaces operator partition partitions peering peerings query snapshot
+            agent/connect agent/leave agent/token
+            catalog/connect catalog/gateway-services
+            health/connect health/ingress""";
+
+    private final BodyReader bodies =
+            new BodyReader(new BodyMemory(HeapShares.ofThisProcess().consulRequestBytes()), MAX_BODY_BYTES);
+    private final ListResponses lists = new ListResponses(MAX_LISTS);
+    private final Gate gate;
+    private final String hostName;
+    private final CatalogRoutes catalog;
+    private final Datacenters sites;
+    private final ClusterRoutes cluster;
+    private final ServiceRoutes services;
+    private final RegistrationRoutes registration;
+    private final ExternalRoutes external;
+
+    public ConsulRoutes(
+            Registry registry,
+            Registrar registrar,
+            ExternalRegistrar external,
+            NodeList nodeList,
+            Catalog catalog,
+            AgentInfo agent,
+            BlockingQueries blockingQueries,
+            Gate gate) {
+        this.gate = gate;
+        this.external = new ExternalRoutes(external, registrar, registry.table(), nodeList);
+        this.hostName = agent.hostName();
+        TableQueries queries = new TableQueries(registry.table(), catalog, lists, blockingQueries);
+        CheckDefinitions definitions = new CheckDefinitions(external.services(), registry.table(), gate);
+        this.catalog = CatalogRoutes.of(queries, nodeList, agent, definitions);
+        this.sites = new Datacenters(this.catalog, registry.table());
+        this.cluster = new ClusterRoutes(agent, this.catalog.byNode());
+        this.services = new ServiceRoutes(registry.services(), queries, agent, gate);
+        this.registration = new RegistrationRoutes(registrar, registry.services(), agent.name());
+    }
+
+    /** Returns the number of lists being sent. */
+    public long openLists() {
+        return lists.open();
+    }
+
+    /** Returns the route of most requests. */
+    public LookupShortcut.Route lookup() {
+        return new LookupShortcut.Route("/v1/health/service/", this::mountLookup);
+    }
+
+    private void mountLookup(Router router) {
+        get(router, "/v1/health/service/:name", sites.ofOne(CatalogRoutes::health));
+    }
+
+    /** Mounts all routes. */
+    public void mountOn(Router router) {
+        mountLookup(router);
+        open(router, "/v1/status/leader", cluster::leader);
+        open(router, "/v1/status/peers", cluster::peers);
+        open(router, "/v1/agent/self", cluster::self);
+        open(router, "/v1/agent/metrics", context -> ProcessRoutes.metrics(context, hostName));
+        get(router, "/v1/agent/host", context -> ProcessRoutes.host(context, hostName));
+        get(router, "/v1/agent/members", sites.ofAgents(cluster::members));
+        open(router, "/v1/catalog/datacenters", catalog::datacenters);
+        get(router, "/v1/catalog/services", sites.ofWatched(CatalogRoutes::services));
+        get(router, "/v1/catalog/service/:name", sites.ofOne(CatalogRoutes::service));
+        get(router, "/v1/catalog/nodes", sites.ofNodes(NodeRoutes::nodes));
+        get(router, "/v1/catalog/node/:name", sites.ofNodes(NodeRoutes::node));
+        get(router, "/v1/catalog/node-services/:name", sites.ofNodes(NodeRoutes::nodeServices));
+        get(router, "/v1/health/checks/:name", sites.ofOne(CatalogRoutes::checksOfService));
+        get(router, "/v1/health/node/:name", sites.ofNodes(NodeRoutes::checksOfNode));
+        get(
+                router,
+                "/v1/health/state/:state",
+                sites.ofWatched((site, context) -> site.byNode().checksInState(context)));
+        get(router, "/v1/agent/services", services::services);
+        get(router, "/v1/agent/checks", services::checks);
+        get(router, "/v1/agent/health/service/name/:name", services::healthByName);
+        get(router, "/v1/agent/health/service/id/:id", services::healthById);
+        // Before the route of a service, whose id could be "register".
+        mountWrites(router);
+        get(router, "/v1/agent/service/:id", services::service);
+        for (String path : UNSUPPORTED.split("\\s", -1)) {
+            String text =
+                    "/v1/" + path + " of Consul is not supported by Rollcall; docs/reference/consul.md lists what is\n";
+            router.route("/v1/" + path + "/*").handler(context -> ConsulResponse.error(context, 404, text));
+        }
+    }
+
+    private void mountWrites(Router router) {
+        put(router, "/v1/catalog/register", external::register);
+        put(router, "/v1/catalog/deregister", external::deregister);
+        put(router, "/v1/agent/force-leave/:name", external::forceLeave);
+        put(router, "/v1/agent/join/:address", cluster::join);
+        put(router, "/v1/agent/service/register", registration::register);
+        put(router, "/v1/agent/service/deregister/:id", registration::deregister);
+        put(router, "/v1/agent/service/maintenance/:id", registration::maintenance);
+        put(router, "/v1/agent/maintenance", registration::agentMaintenance);
+        put(router, "/v1/agent/check/register", registration::registerCheck);
+        put(router, "/v1/agent/check/deregister/:id", registration::deregisterCheck);
+        put(router, "/v1/agent/check/pass/:id", context -> registration.report(context, Status.PASSING));
+        put(router, "/v1/agent/check/warn/:id", context -> registration.report(context, Status.WARNING));
+        put(router, "/v1/agent/check/fail/:id", context -> registration.report(context, Status.CRITICAL));
+        put(router, "/v1/agent/check/update/:id", registration::update);
+    }
+
+    private void put(Router router, String path, Handler<RoutingContext> handler) {
+        route(router, path, HttpMethod.PUT)
+                .handler(new CrossOriginFilter(ConsulResponse::error))
+                .handler(ApiRequest.handler(gate::identifyWriter))
+                .handler(context -> checkParameters(context, path))
+                .handler(JsonBody.reader(bodies))
+                .handler(handler);
+        route(router, path).handler(AllowedMethods.refuse("OPTIONS,PUT", ConsulResponse::error));
+    }
+
+    private void get(Router router, String path, Handler<RoutingContext> handler) {
+        get(router, path, route -> route.handler(ApiRequest.handler(gate::identifyLookup)), handler);
+    }
+
+    /** Mounts a route that shows nothing of services. */
+    private void open(Router router, String path, Handler<RoutingContext> handler) {
+        get(router, path, UnaryOperator.identity(), handler);
+    }
+
+    private void get(Router router, String path, UnaryOperator<Route> guard, Handler<RoutingContext> handler) {
+        guard.apply(route(router, path, HttpMethod.GET).method(HttpMethod.HEAD))
+                .handler(context -> checkParameters(context, path))
+                .handler(handler);
+        route(router, path).handler(AllowedMethods.refuse("OPTIONS,GET", ConsulResponse::error));
+    }
+
+    /**
+     * Creates a route. A parameter at the end of the path can contain slashes, which Consul's Go client does not escape. It is a
+     * wildcard, because each request would create a matcher for each regular expression before its route.
+     */
+    private static Route route(Router router, String path) {
+        int parameter = path.indexOf(':');
+        return router.route(parameter < 0 ? path : path.substring(0, parameter) + "*");
+    }
+
+    private static Route route(Router router, String path, HttpMethod method) {
+        return route(router, path).method(method).failureHandler(context -> ConsulErrors.send(context, MAX_BODY_BYTES));
+    }
+
+    /** Gives the wildcard its name, and checks the common parameters. */
+    private void checkParameters(RoutingContext context, String path) {
+        int parameter = path.indexOf(':');
+        if (parameter >= 0) {
+            String given = context.normalizedPath();
+            if (given.length() < parameter) {
+                throw new RejectedException(404, "unknown path " + given);
+            }
+            String escaped = given.substring(parameter).replace("+", "%2B");
+            context.pathParams().put(path.substring(parameter + 1), URLDecoder.decode(escaped, StandardCharsets.UTF_8));
+        }
+        CommonParameters.check(context, gate.tolerated());
+    }
+}

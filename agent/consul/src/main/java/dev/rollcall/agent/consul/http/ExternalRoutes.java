@@ -1,0 +1,129 @@
+package dev.rollcall.agent.consul.http;
+
+import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.consul.http.common.ConsulResponse;
+import dev.rollcall.agent.consul.http.common.JsonBody;
+import dev.rollcall.agent.discovery.access.Permit;
+import dev.rollcall.agent.discovery.registration.ExternalRegistrar;
+import dev.rollcall.agent.discovery.registration.Registrar;
+import dev.rollcall.registry.agents.AgentRecord;
+import dev.rollcall.registry.agents.NodeList;
+import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.local.OverrideChange;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceOverride;
+import dev.rollcall.registry.model.InstanceOverride.Part;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Delete;
+import dev.rollcall.registry.table.Lookup;
+import io.vertx.core.Future;
+import io.vertx.ext.web.RoutingContext;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** The routes that change the catalog directly: nodes and services without an agent, and the removal of a vanished agent. */
+record ExternalRoutes(ExternalRegistrar external, Registrar registrar, Lookup table, NodeList listed) {
+    private static final String TAGS_REASON = "set with catalog/register";
+
+    void register(RoutingContext context) {
+        JsonBody fields = body(context);
+        // This is no parameter, because 0.2.0 would ignore that, and write.
+        boolean dryRun = fields.flag("RollcallDryRun");
+        CatalogBody body = CatalogBody.parse(fields);
+        ServiceDefinition service = body.service();
+        Permit permit = Permit.of(ApiRequest.of(context));
+        if (service == null) {
+            respond(context, external.register(permit, body, dryRun));
+            return;
+        }
+        Future<Optional<Instance>> ofAgent = permit.require(List.of(service.name()))
+                .compose(owner -> table.inspect(service.name())
+                        .map(found -> found.view().instances())
+                        .otherwise(List.of()))
+                .map(all -> all.stream().filter(body::overridesTagsOf).findFirst());
+        respond(context, ofAgent.compose(found -> {
+            if (found.isEmpty()) {
+                return external.register(permit, body, dryRun).mapEmpty();
+            }
+            InstanceOverride.Origin origin = registrar.origin(permit, Part.TAGS, TAGS_REASON, Instant.now(), null);
+            InstanceOverride tags = new InstanceOverride(Map.of(Part.TAGS, origin), 0, service.tags());
+            return dryRun ? Future.succeededFuture() : setTags(registrar, permit, found.get(), tags);
+        }));
+    }
+
+    /** Ends the tags that the catalog has set for an instance. Those of an operator stay. */
+    static Future<Instance> resetTags(Registrar registrar, Permit permit, Instance instance) {
+        InstanceOverride.Origin origin = instance.details().override().parts().get(Part.TAGS);
+        return origin != null && origin.reason().equals(TAGS_REASON)
+                ? setTags(registrar, permit, instance, InstanceOverride.NONE)
+                : Future.succeededFuture(instance);
+    }
+
+    private static Future<Instance> setTags(Registrar registrar, Permit permit, Instance one, InstanceOverride tags) {
+        OverrideChange change = new OverrideChange(tags, Set.of(Part.TAGS), "", permit.userOrAgent());
+        return registrar.override(permit, one.service(), one.id(), change, false);
+    }
+
+    private JsonBody body(RoutingContext context) {
+        JsonBody body = JsonBody.of(context);
+        if (body.text("Node").isEmpty()) {
+            throw new InvalidServiceException("Must provide node");
+        }
+        if (!body.text("Datacenter").isEmpty() && !table.directory().isOwn(body.text("Datacenter"))) {
+            throw new InvalidServiceException(
+                    "No path to datacenter: use " + table.directory().own() + ", or leave Datacenter out");
+        }
+        body.refuseScopes();
+        body.ignore("WriteRequest");
+        return body;
+    }
+
+    /** Removes a check, a service, or a node with its services. As in Consul, what does not exist is no error. */
+    void deregister(RoutingContext context) {
+        JsonBody body = body(context);
+        String node = body.text("Node");
+        String serviceId = body.text("ServiceID");
+        String checkId = body.text("CheckID");
+        body.ignore("Address");
+        body.refuseUnread();
+
+        Permit permit = Permit.of(ApiRequest.of(context));
+        if (!serviceId.isEmpty()) {
+            respond(context, external.deregisterService(permit, node, serviceId));
+        } else if (!checkId.isEmpty()) {
+            respond(context, external.deregisterCheck(permit, node, checkId));
+        } else {
+            respond(context, external.deregisterNode(permit, node));
+        }
+    }
+
+    /** Removes an agent that has vanished, or that claims the name of another host. One that runs writes its record again. */
+    void forceLeave(RoutingContext context) {
+        String name = context.pathParam("name");
+        Permit permit = Permit.of(ApiRequest.of(context));
+        permit.requireAll()
+                .compose(owner -> listed.read())
+                .compose(all -> {
+                    Nodes.Host host = all.byName().get(name);
+                    if (host == null) {
+                        throw new RejectedException(404, "agent: No node found with name '" + name + "'");
+                    }
+                    return listed.obsoleteKeys(host);
+                })
+                .compose(keys -> Future.all(keys.stream()
+                        .map(key -> List.<KeyValue.Op>of(new Delete(key), new Delete(key + AgentRecord.ALIVE)))
+                        .map(deletions -> permit.nodeWriter().write(List.of(), deletions))
+                        .toList()))
+                .onComplete(done -> context.response().end(), context::fail);
+    }
+
+    private static void respond(RoutingContext context, Future<?> change) {
+        ConsulResponse.result(context, change.map(true));
+    }
+}

@@ -1,0 +1,219 @@
+package dev.rollcall.agent.consul.http;
+
+import dev.rollcall.agent.consul.http.common.JsonBody;
+import dev.rollcall.common.text.Labels;
+import dev.rollcall.registry.model.CheckAction;
+import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.NamedPorts;
+import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.model.StatusWeights;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** Converts service definitions of Consul clients. */
+public final class ServiceBody {
+    private static final int MAX_NAME = 512;
+    private static final int MAX_WEIGHT = 65_535;
+    private static final int MAX_PORT = 65_535;
+
+    /** Up to this length, the attributes have room for a copy of the tags. */
+    private static final int MAX_WITH_TAGS = 8 << 10;
+
+    private ServiceBody() {}
+
+    /** Returns the field {@code Address}, without the brackets of an IPv6 address. */
+    static String address(JsonBody body) {
+        String given = body.text("Address");
+        return given.startsWith("[") && given.endsWith("]") ? given.substring(1, given.length() - 1) : given;
+    }
+
+    /**
+     * Converts a service. The id, and a name that is not a DNS label, are replaced by derived ones and kept as {@link
+     * ServiceAttributes}.
+     *
+     * @param agent name of this agent
+     * @throws InvalidServiceException if the definition is invalid or needs a part of Consul that is not supported
+     */
+    public static ServiceDefinition parse(JsonBody body, String agent) {
+        String name = body.firstText("Name", "Service");
+        if (name.isEmpty()) {
+            throw new InvalidServiceException("Missing service name");
+        }
+        refuseUnsupported(body);
+        String id = body.text("ID").isEmpty() ? name : body.text("ID");
+        if (Math.max(name.length(), id.length()) > MAX_NAME) {
+            throw new InvalidServiceException(
+                    "Invalid service: its name or id is longer than " + MAX_NAME + " characters");
+        }
+        JsonArray ports = body.optional(() -> ports(body), new JsonArray());
+        int defaultPort = ports.isEmpty() ? 0 : body.optional(() -> defaultPort(body), 0);
+        int port = defaultPort == 0 ? body.number("Port") : defaultPort;
+        JsonObject attributes = attributes(body, port, defaultPort == 0 ? new JsonArray() : ports);
+        ServiceDefinition.Builder service = ServiceDefinition.named(Labels.of(name))
+                .id(Labels.ofInstance(id, agent))
+                .address(body.text("Address").isEmpty() ? null : address(body))
+                .port(port)
+                .zone(new JsonBody(body.object("Locality")).text("Zone"))
+                .withoutPortCheck();
+        List<String> tags = body.texts("Tags");
+        List<String> distinct = Attributes.distinct(tags);
+        distinct.forEach(service::tag);
+        if (!distinct.equals(tags) && JsonArray.of(attributes, tags).encode().length() < MAX_WITH_TAGS) {
+            attributes.put(Attributes.TAGS, new JsonArray(tags));
+        }
+        body.textMap("Meta").forEach(service::meta);
+        StatusWeights weights = weights(body.part(body.object("Weights")));
+        if (weights != null) {
+            service.weight(StatusWeights.toWeight(weights.passing()));
+        }
+        // For rollcall run and the library of 0.2.0: a unit of Consul's weights is too coarse.
+        if (body.number("RollcallWeight") != 0) {
+            service.weight(body.number("RollcallWeight"));
+        }
+        List<JsonBody> checks = body.checks();
+        List<CheckDefinition> parsed = new ArrayList<>();
+        for (int number = 1; number <= checks.size(); number++) {
+            String defaultId = checkId(id, number, checks.size());
+            parsed.add(CheckBody.parse(checks.get(number - 1), defaultId, Check.defaultName(name)));
+        }
+        // Consul's API has no word for starting, which the process of rollcall run is until its checks pass.
+        boolean ofRun = parsed.stream().anyMatch(CheckDefinition::isHeartbeatOfRun);
+        for (CheckDefinition each : parsed) {
+            boolean starting = ofRun && each.initialStatus() == Status.CRITICAL;
+            CheckDefinition named = each.withHeartbeatByName();
+            service.check(
+                    starting ? named.toBuilder().initialStatus(Status.STARTING).build() : named);
+        }
+        // There are no ACLs. The others are fields of a service that the client has read.
+        body.ignore("Token", "Service", "Datacenter", "ContentHash", "CreateIndex", "ModifyIndex");
+        body.refuseUnread();
+        JsonObject renumbered = body.part(body.object("Check")).isSet() ? renumbered(id, parsed) : new JsonObject();
+        if (!renumbered.isEmpty()) {
+            attributes.put(Attributes.RENUMBERED, renumbered);
+        }
+        return service.attributes(none -> none.withNames(name, id)
+                        .withWeights(weights)
+                        .withPorts(NamedPorts.usable(attributes.getValue(Attributes.PORTS)))
+                        .withConsulExtension(attributes.isEmpty() ? "" : attributes.encode()))
+                .build();
+    }
+
+    /** Release 7571685 counts {@code Check} after {@code Checks}. Its numbers stay valid unless another TTL check has them. */
+    private static JsonObject renumbered(String id, List<CheckDefinition> checks) {
+        int count = checks.size();
+        IntPredicate takesReports = number -> checks.stream()
+                .anyMatch(check ->
+                        check.action() instanceof CheckAction.Ttl && check.id().equals(checkId(id, number, count)));
+        JsonObject numbers = new JsonObject();
+        for (int former = 1; former <= Math.min(count, ServiceDefinition.MAX_CHECKS); former++) {
+            int current = former % count + 1;
+            if (takesReports.test(current) && !takesReports.test(former)) {
+                numbers.put(String.valueOf(former), current);
+            }
+        }
+        return numbers;
+    }
+
+    /** Returns the default id of a check of a service, counted from 1. */
+    public static String checkId(String serviceId, int number, int checks) {
+        return "service:" + serviceId + (checks == 1 ? "" : ":" + number);
+    }
+
+    private static void refuseUnsupported(JsonBody body) {
+        JsonBody connect = new JsonBody(body.object("Connect"));
+        // An empty SidecarService requests a proxy with default settings.
+        if (!List.of("", "typical").contains(body.text("Kind")) || connect.has("SidecarService")) {
+            throw new InvalidServiceException(
+                    "Invalid service: Consul's service mesh is not supported: leave out Kind, Connect and Proxy");
+        }
+        body.refuse("there is no service mesh, so leave it out", "Connect", "Proxy");
+        body.refuse("leave it out", "PeerName");
+        body.refuseScopes();
+    }
+
+    /** Returns the port of the instance, which is the default one of several. */
+    private static int defaultPort(JsonBody body) {
+        int port = body.number("Port");
+        List<JsonBody> defaults = body.objects("Ports").stream()
+                .filter(each -> each.flag("Default"))
+                .toList();
+        if (defaults.size() != 1) {
+            throw new InvalidServiceException("Invalid Ports: mark exactly one as Default");
+        }
+        // A service that a client has read has both.
+        if (port != 0 && port != defaults.get(0).number("Port")) {
+            throw new InvalidServiceException("Invalid service: Port and Ports cannot be combined");
+        }
+        return defaults.get(0).number("Port");
+    }
+
+    private static JsonArray ports(JsonBody body) {
+        JsonArray ports = new JsonArray();
+        Set<String> names = new HashSet<>();
+        for (JsonBody port : body.objects("Ports")) {
+            String name = port.text("Name");
+            int number = port.number("Port");
+            if (name.isBlank() || !names.add(name) || number < 1 || number > MAX_PORT) {
+                throw new InvalidServiceException(
+                        "Invalid Ports: each needs its own Name, and a Port of 1 to " + MAX_PORT);
+            }
+            ports.add(JsonObject.of("Name", name, "Port", number, "Default", port.flag("Default")));
+            port.refuseUnread();
+        }
+        return ports;
+    }
+
+    /** Returns the weights as Consul reports them; null if they are not set. */
+    private static @Nullable StatusWeights weights(JsonBody weights) {
+        int passing = weights.number("Passing");
+        int warning = weights.number("Warning");
+        weights.refuseUnread();
+        if (Math.min(passing, warning) < 0 || Math.max(passing, warning) > MAX_WEIGHT) {
+            weights.refuseFault("Invalid Weights: use 1 to " + MAX_WEIGHT + ", for Warning also 0");
+        }
+        int usablePassing = Math.max(1, Math.min(passing, MAX_WEIGHT));
+        int usableWarning = Math.max(0, Math.min(warning, MAX_WEIGHT));
+        return weights.isSet() ? new StatusWeights(usablePassing, usableWarning) : null;
+    }
+
+    /** Returns the attributes that the registry does not have, without zero values. */
+    private static JsonObject attributes(JsonBody body, int port, JsonArray ports) {
+        JsonObject attributes = JsonObject.of(Attributes.TAGGED_ADDRESSES, taggedAddresses(body));
+        JsonBody locality = body.part(body.object("Locality"));
+        attributes.put(Attributes.REGION, locality.text("Region"));
+        locality.ignore("Zone");
+        locality.refuseUnread();
+        String socket = body.optional(() -> body.text("SocketPath"), "");
+        if (!socket.isEmpty() && (port != 0 || body.isSet("Address"))) {
+            body.refuseFault("Invalid service: SocketPath cannot be combined with an address or a port");
+        } else {
+            attributes.put(Attributes.SOCKET_PATH, socket);
+        }
+        attributes.put(Attributes.PORTS, ports).put(Attributes.ENABLE_TAG_OVERRIDE, body.flag("EnableTagOverride"));
+        attributes.getMap().values().removeAll(List.of("", false, new JsonArray(), new JsonObject()));
+        return attributes;
+    }
+
+    private static JsonObject taggedAddresses(JsonBody body) {
+        JsonObject given = body.object("TaggedAddresses");
+        JsonObject addresses = new JsonObject();
+        for (String tag : given.fieldNames()) {
+            if (!(given.getValue(tag) instanceof JsonObject object)) {
+                throw new InvalidServiceException(
+                        "Request decode failed: TaggedAddresses." + tag + " has to be an object with Address and Port");
+            }
+            JsonBody address = body.part(object);
+            addresses.put(tag, JsonObject.of("Address", address.text("Address"), "Port", address.number("Port")));
+            address.refuseUnread();
+        }
+        return addresses;
+    }
+}

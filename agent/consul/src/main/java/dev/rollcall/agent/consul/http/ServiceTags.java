@@ -1,0 +1,82 @@
+package dev.rollcall.agent.consul.http;
+
+import dev.rollcall.agent.discovery.catalog.Selection;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.table.ServiceView;
+import io.vertx.core.json.Json;
+import java.lang.ref.WeakReference;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/**
+ * The content of {@code /v1/catalog/services}: the tags of each service. Its index increases only if names or tags
+ * change, so that changes of health do not wake the clients that watch it. Keeps only fingerprints. Thread-safe.
+ */
+final class ServiceTags {
+    private Map<String, Service> services = Map.of();
+    /** Weak, like the views, so that instances that the table has dropped are not kept until the next request. */
+    private WeakReference<Selection> seen = new WeakReference<>(null);
+
+    private Content content = new Content(0, 0);
+
+    /** @param index table index of the last change */
+    record Content(long index, long fingerprint) {}
+
+    private record Service(WeakReference<ServiceView> view, long fingerprint) {}
+
+    /** Returns the names and tags of a service. Its instances can have names that differ in case. */
+    static SortedMap<String, SortedSet<String>> of(List<Instance> instances) {
+        SortedMap<String, SortedSet<String>> tags = new TreeMap<>();
+        for (Instance instance : instances) {
+            tags.computeIfAbsent(instance.registeredName(), ignored -> new TreeSet<>())
+                    .addAll(Attributes.of(instance.details().attributes()).tags(instance));
+        }
+        return tags;
+    }
+
+    /** Returns the same object for all snapshots with the same names and tags. */
+    synchronized Content of(Selection snapshot) {
+        if (seen.refersTo(snapshot)) {
+            return content;
+        }
+        Map<String, Service> current = new HashMap<>();
+        long sum = 0;
+        for (ServiceView view : snapshot.services()) {
+            Service known = services.get(view.name());
+            Service service = known != null && known.view().refersTo(view)
+                    ? known
+                    : new Service(new WeakReference<>(view), fingerprint(view));
+            current.put(view.name(), service);
+            sum += service.fingerprint();
+        }
+        services = current;
+        seen = new WeakReference<>(snapshot);
+        if (sum != content.fingerprint() || snapshot.index() < content.index()) {
+            content = new Content(snapshot.index(), sum);
+        }
+        return content;
+    }
+
+    private static long fingerprint(ServiceView view) {
+        long sum = 0;
+        for (Map.Entry<String, SortedSet<String>> service :
+                of(view.routed().instances()).entrySet()) {
+            sum += hash(Json.encode(service.getKey()));
+            for (String tag : service.getValue()) {
+                sum += hash(Json.encode(service.getKey()) + tag);
+            }
+        }
+        return sum;
+    }
+
+    static long hash(String text) {
+        return UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8)).getMostSignificantBits();
+    }
+}

@@ -1,0 +1,241 @@
+package dev.rollcall.agent.consul.http.query;
+
+import dev.rollcall.agent.api.http.ListResponses;
+import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.api.http.body.SharedLists;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.consul.http.common.BlockingParameters;
+import dev.rollcall.agent.consul.http.common.BlockingQueries;
+import dev.rollcall.agent.consul.http.common.CommonParameters;
+import dev.rollcall.agent.consul.http.common.ConsulResponse;
+import dev.rollcall.agent.discovery.access.ReadScope;
+import dev.rollcall.agent.discovery.catalog.Catalog;
+import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
+import dev.rollcall.agent.discovery.catalog.PagedList;
+import dev.rollcall.agent.discovery.catalog.filter.Expression;
+import dev.rollcall.agent.discovery.catalog.filter.Filter;
+import dev.rollcall.registry.table.Lookup;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.RoutingContext;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Responds to queries on the endpoint table: waits for a change if the request asks for it, applies the filter, and sends
+ * the result with its index. Thread-safe.
+ */
+public record TableQueries(
+        Lookup lookup, Catalog catalog, ListResponses lists, BlockingQueries waiting, TableIndexes indexes) {
+    /**
+     * How long a query waits whose index this agent does not know yet. The client got it from another agent, or before
+     * the store was restored from a backup.
+     */
+    private static final long UNKNOWN_INDEX_WAIT_MS = 1_000;
+
+    /** Parameters that change the content of an unfiltered response. */
+    private static final List<String> CONTENT_PARAMETERS =
+            List.of("passing", "tag", "node-meta", "near", "pretty", "dc");
+
+    /**
+     * Elements of a response.
+     *
+     * @param schema fields for filters
+     * @param json encodes one element
+     * @param tested encodes it for a filter
+     */
+    public record Elements<T>(Schema schema, Function<T, JsonObject> json, Function<T, JsonObject> tested) {
+        public Elements(Schema schema, Function<T, JsonObject> json) {
+            this(schema, json, json);
+        }
+    }
+
+    public TableQueries(Lookup lookup, Catalog catalog, ListResponses lists, BlockingQueries waiting) {
+        this(lookup, catalog, lists, waiting, new TableIndexes());
+    }
+
+    /** Returns the queries of a site, which has indexes of its own. */
+    public TableQueries of(String site, Catalog ofSite) {
+        return new TableQueries(lookup.site(site), ofSite, lists, waiting);
+    }
+
+    /** Sends a JSON array after {@link #await}; see {@link #sendShared} for the state. */
+    public <T> void list(RoutingContext context, Object state, Elements<T> elements, Supplier<Stream<T>> content) {
+        ListResponses.Format<T> format = format(context, elements);
+        if (!hasFilter(context)) {
+            sendShared(context, state, () -> format.parts(content.get().iterator()));
+        } else {
+            sendMatching(context, elements, format, content.get());
+        }
+    }
+
+    /** Sends the elements that match the filter of a request. */
+    public <T> void sendMatching(
+            RoutingContext context, Elements<T> elements, ListResponses.Format<T> format, Stream<T> content) {
+        select(context, elements, content, found -> send(context, format, found));
+    }
+
+    public static <T> ListResponses.Format<T> format(RoutingContext context, Elements<T> elements) {
+        return new ListResponses.Format<>(
+                "[", "]", one -> ConsulResponse.pieces(context, "", elements.json.apply(one)));
+    }
+
+    /** Returns the elements that match the filter of a request. */
+    public <T> Future<List<T>> matching(RoutingContext context, Elements<T> elements, Stream<T> content) {
+        Expression<JsonObject> filter = filter(context, elements);
+        if (filter == null) {
+            return Future.succeededFuture(content.toList());
+        }
+        return catalog.run(deadline -> content.filter(one -> filter.test(elements.tested.apply(one), deadline))
+                .toList());
+    }
+
+    public void send(RoutingContext context, PagedList<?> list) {
+        ConsulResponse.jsonHead(context);
+        list.send(ApiRequest.of(context), catalog.scans());
+    }
+
+    /**
+     * Sends a JSON response that is the same for all requests with this path and parameters.
+     *
+     * @param state see {@link SharedLists#get}
+     */
+    public void sendShared(RoutingContext context, Object state, Supplier<Iterator<Buffer>> encode) {
+        StringBuilder query = new StringBuilder(lookup.directory().own())
+                .append(context.request().path());
+        var parameters = context.request().params();
+        for (String name : CONTENT_PARAMETERS) {
+            if (parameters.contains(name)) {
+                query.append('\n').append(name).append(parameters.getAll(name));
+            }
+        }
+        send(context, SharedLists.OF_PROCESS.get(query.toString(), state, encode));
+    }
+
+    public static boolean hasFilter(RoutingContext context) {
+        return !context.request().getParam("filter", "").isBlank();
+    }
+
+    /** Passes on the elements that match the filter of a request. */
+    public <T> void select(
+            RoutingContext context, Elements<T> elements, Stream<T> content, Consumer<Stream<T>> respond) {
+        if (hasFilter(context)) {
+            read(context, matching(context, elements, content).map(List::stream), respond);
+        } else {
+            respond.accept(content);
+        }
+    }
+
+    /** Parses the filter of a request; null if it has none. */
+    private static @Nullable Expression<JsonObject> filter(RoutingContext context, Elements<?> elements) {
+        return hasFilter(context)
+                ? Filter.parse(context.request().getParam("filter"), new JsonFields(elements.schema()))
+                : null;
+    }
+
+    /** Sends a JSON response in parts. */
+    public <T> void send(RoutingContext context, ListResponses.Format<T> format, Stream<T> content) {
+        send(context, format.parts(content.iterator()));
+    }
+
+    private void send(RoutingContext context, Iterator<Buffer> parts) {
+        ConsulResponse.jsonHead(context);
+        if (!lists.send(context, parts)) {
+            ConsulResponse.error(
+                    context, 503, "too many responses are being sent (limit " + lists.max() + "): try again");
+        }
+    }
+
+    /** Refuses an invalid filter, before a query waits. */
+    public static void checkFilter(RoutingContext context, Elements<?> elements) {
+        filter(context, elements);
+    }
+
+    /** Waits for a change if the request has an index, sets the response headers, and passes on the list. */
+    public <S extends Lookup.Result> void await(RoutingContext context, Topic<S> topic, Consumer<S> respond) {
+        BlockingParameters parameters = BlockingParameters.parse(context);
+
+        long known = parameters.index();
+        if (!parameters.isBlocking() && !context.request().params().contains("consistent")) {
+            respond(context, topic, known, respond);
+            return;
+        }
+        read(context, topic.read().get(), first -> {
+            if (!parameters.isBlocking() || indexes.of(topic, first) > known) {
+                respond(context, topic, known, respond);
+                return;
+            }
+            long generation = first.version().generation();
+            long timeoutMs = indexes.isUnknown(known, topic, first)
+                    ? Math.min(UNKNOWN_INDEX_WAIT_MS, parameters.waitMs())
+                    : parameters.timeoutMs();
+
+            UnaryOperator<Runnable> subscribe = wake -> {
+                ReadScope.of(ApiRequest.of(context)).recheck(topic.read()::get, wake);
+                // The response reads again, and reports a failure.
+                Runnable listener = () -> topic.read().get().onComplete((list, failure) -> {
+                    if (failure != null
+                            || indexes.of(topic, list) > known
+                            || list.version().generation() != generation) {
+                        wake.run();
+                    }
+                });
+                return topic.subscribe().apply(listener)::close;
+            };
+            waiting.await(context, timeoutMs, subscribe, changed -> respond(context, topic, known, respond));
+        });
+    }
+
+    private <S extends Lookup.Result> void respond(
+            RoutingContext context, Topic<S> topic, long known, Consumer<S> respond) {
+        boolean confirm = context.request().params().contains("consistent") && !lookup.isOutdated();
+        Future<Void> confirmed =
+                confirm ? lookup.confirm().recover(cause -> Future.failedFuture(noLeader())) : Future.succeededFuture();
+        read(context, confirmed.compose(quorum -> topic.read().get()), list -> {
+            if (!CommonParameters.accepts(context, lookup.isOutdated() ? Math.max(1, lookup.ageMs()) : 0)) {
+                throw noLeader();
+            }
+            if (list instanceof Lookup.Found found) {
+                DiscoveryErrors.requireListed(found, CommonParameters.site(context));
+            }
+            ListResponses.markIncomplete(context, list.incomplete());
+            setHeaders(context, indexes.after(known, topic, list));
+            respond.accept(list);
+        });
+    }
+
+    private static RejectedException noLeader() {
+        return new RejectedException(500, "No cluster leader");
+    }
+
+    /** Passes on a result. Its failure, or an exception of the receiver, fails the request. */
+    public static <T> void read(RoutingContext context, Future<T> result, Consumer<T> receiver) {
+        result.map(value -> {
+                    receiver.accept(value);
+                    return true;
+                })
+                .onFailure(cause -> HealthWatches.failOrFallBack(context, cause));
+    }
+
+    private void setHeaders(RoutingContext context, long index) {
+        boolean outdated = lookup.isOutdated();
+        // Clients reject responses beyond a maximum age, so the few seconds between two queries of the store are not
+        // reported.
+        ConsulResponse.setMeta(context, index, outdated ? lookup.ageMs() : 0, !outdated);
+        if (context.request().params().contains("cached")) {
+            // The table is the cache that a watch keeps current.
+            context.response()
+                    .putHeader("X-Cache", "HIT")
+                    .putHeader("Age", Long.toString(outdated ? lookup.ageMs() / 1_000 : 0));
+        }
+        boolean stale = outdated || context.request().params().contains("stale");
+        context.response().putHeader(ConsulResponse.CONSISTENCY, stale ? "stale" : "leader");
+    }
+}

@@ -1,0 +1,31 @@
+package dev.rollcall.agent.consul.http.query;
+
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.discovery.access.ReadScope;
+import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.Subscription;
+import io.vertx.core.Future;
+import io.vertx.ext.web.RoutingContext;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+
+/**
+ * The list that a response depends on.
+ *
+ * @param read returns its current state
+ * @param index returns the index of the last change that the response shows
+ * @param subscribe subscribes a listener to its changes
+ */
+public record Topic<S extends Lookup.Result>(
+        Supplier<Future<S>> read, ToLongFunction<S> index, Function<Runnable, Subscription> subscribe) {
+
+    /** Returns the topic of one service. */
+    public static Topic<Lookup.Found> service(RoutingContext context, Lookup lookup, String name) {
+        ReadScope scope = ReadScope.of(ApiRequest.of(context));
+        return new Topic<>(
+                () -> scope.read(name, () -> lookup.find(name)),
+                found -> found.view().index(),
+                listener -> lookup.subscribe(name, (view, reset) -> listener.run()));
+    }
+}

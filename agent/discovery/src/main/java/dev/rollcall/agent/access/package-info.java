@@ -1,7 +1,0 @@
-/** Who may change and read a service: callers, their permissions, and refusals. */
-@NullMarked
-@API(status = API.Status.INTERNAL)
-package dev.rollcall.agent.access;
-
-import org.apiguardian.api.API;
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,28 @@
+package dev.rollcall.agent.discovery.access;
+
+import dev.rollcall.agent.base.net.RelayHeaders;
+import java.util.function.Predicate;
+
+/**
+ * What an agent asks of callers while authentication is enabled.
+ *
+ * @param anonymous where callers without credentials act as the user of the agent
+ * @param readPermission whether lookups need read permission
+ * @param userNames whether the common name of a client certificate is the name of a user
+ */
+public record AccessPolicy(Hosts anonymous, boolean readPermission, boolean userNames) {
+    public static final AccessPolicy DEFAULT = new AccessPolicy(Hosts.LOCAL, false, false);
+
+    /** A choice of hosts. */
+    public enum Hosts {
+        NONE,
+        /** The loopback interface and unix sockets. */
+        LOCAL,
+        ALL
+    }
+
+    /** Whether a request without credentials acts as the user of the agent. Header names are in lower case. */
+    boolean trusts(boolean local, Predicate<String> hasHeader) {
+        return anonymous == Hosts.LOCAL ? local && !RelayHeaders.isRelayed(hasHeader) : anonymous == Hosts.ALL;
+    }
+}

@@ -1,0 +1,93 @@
+package dev.rollcall.agent.discovery.access;
+
+import dev.rollcall.agent.api.http.StoreErrors;
+import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.call.EtcdMethod;
+import io.vertx.core.Future;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether the store requires authentication, as far as this agent has seen. It decides what the agent's records show, and what
+ * callers may do while the store is away. Until it is known, an agent with a user assumes that it does. Thread-safe.
+ */
+public final class AuthenticationState {
+    private volatile boolean enabled;
+    private volatile boolean known;
+    private volatile @Nullable String lastToken;
+    private Consumer<Boolean> listener = now -> {};
+
+    /** @param hasUser whether this agent is configured with a user */
+    public AuthenticationState(boolean hasUser) {
+        this.enabled = hasUser;
+    }
+
+    public boolean isEnabled() {
+        return enabled;
+    }
+
+    boolean isKnown() {
+        return known;
+    }
+
+    /** Sets the only listener, and tells it the current state. */
+    public synchronized void listen(Consumer<Boolean> newListener) {
+        listener = newListener;
+        newListener.accept(enabled);
+    }
+
+    /** Assumes that authentication is enabled, unless the store has told. */
+    synchronized void assumeEnabled() {
+        if (!known && !enabled) {
+            enabled = true;
+            listener.accept(true);
+        }
+    }
+
+    public void set(boolean now) {
+        if (now != enabled) {
+            synchronized (this) {
+                enabled = now;
+                listener.accept(now);
+            }
+        }
+        known = true;
+    }
+
+    /**
+     * Returns a backend that learns from the calls of this agent, so that the state costs no calls of its own.
+     *
+     * @param caughtUp false while the member in this process is new, and may lack the users
+     * @param ofMember returns the state of the member in this process; null if there is none
+     * @param token returns the token of the agent's last login
+     */
+    public Backend observe(
+            Backend own,
+            BooleanSupplier caughtUp,
+            Supplier<@Nullable Boolean> ofMember,
+            Supplier<@Nullable String> token) {
+        return new UnaryInterceptor(own, (method, request, context) -> {
+            Future<byte[]> response = own.unary(method, request, context);
+            // etcd serves some other methods without a user.
+            return (method == EtcdMethod.RANGE || method == EtcdMethod.TXN) && caughtUp.getAsBoolean()
+                    ? response.onComplete(ended -> learn(ended.cause(), ofMember.get(), token.get()))
+                    : response;
+        });
+    }
+
+    /** A token outlasts authentication, so only a new one tells anything. */
+    private void learn(@Nullable Throwable failure, @Nullable Boolean ofMember, @Nullable String token) {
+        if (ofMember != null) {
+            set(ofMember);
+        } else if (failure != null) {
+            if (StoreErrors.isDenied(failure)) {
+                set(true);
+            }
+        } else if (token == null || !token.equals(lastToken)) {
+            lastToken = token;
+            set(token != null);
+        }
+    }
+}

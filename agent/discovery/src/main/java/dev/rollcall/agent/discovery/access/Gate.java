@@ -1,0 +1,299 @@
+package dev.rollcall.agent.discovery.access;
+
+import dev.rollcall.agent.api.http.StoreErrors;
+import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.agent.call.Caller;
+import dev.rollcall.agent.grpc.ServerCall;
+import dev.rollcall.registry.local.RegistrationRefusedException;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.storage.api.EtcdError;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides for each request to discovery who asks, and refuses it with status 401 or 403. The agent writes services as its own
+ * user, so this check is all that stands between a caller and them. Thread-safe.
+ */
+public final class Gate {
+
+    final Vertx vertx;
+    private final AccessPolicy policy;
+    final AgentUsers users;
+    private final Identities identities;
+    private final Refusals refusals;
+    private final ToleratedRequests tolerated = new ToleratedRequests(InstantSource.system());
+
+    public Gate(Vertx vertx, AccessPolicy policy, AgentUsers users, Metrics metrics) {
+        this.vertx = vertx;
+        this.policy = policy;
+        this.users = users;
+        this.identities = new Identities(vertx, users);
+        this.refusals = new Refusals(metrics, System::nanoTime);
+        metrics.gauge("rollcall_access_callers", identities::size)
+                .help("Tokens and certificates whose permissions this agent keeps.");
+    }
+
+    /**
+     * An HTTP request or a gRPC call.
+     *
+     * @param isTrusted whether it acts as the user of this agent if it has no credentials
+     * @param challenge asks the client for credentials
+     */
+    record Request(Caller caller, boolean isTrusted, String route, Runnable challenge) {
+        boolean actsAsAgent() {
+            return isTrusted && !caller.hasCredentials();
+        }
+    }
+
+    private Request request(ApiRequest http) {
+        return new Request(caller(http), policy.trusts(http.isLocal(), http::hasHeader), http.route(), http::challenge);
+    }
+
+    /** Returns the services that a gRPC call may read. */
+    public ReadScope scopeOf(ServerCall call, Http2Headers headers) {
+        Caller given = Caller.ofGrpc(headers, call.remoteAddress(), policy.userNames() ? call.commonName() : null);
+        Caller caller = given.token() == null ? given : Caller.ofGrpc(headers, call.remoteAddress(), null);
+        boolean trusted = policy.trusts(call.isLocal(), name -> headers.contains(name));
+        String path = headers.path().toString();
+        Request request = new Request(caller, trusted, path, () -> {});
+        return policy.readPermission() ? new ReadScope(this, request, () -> true) : ReadScope.OPEN;
+    }
+
+    public boolean isAuthenticationEnabled() {
+        return users.authentication().isEnabled();
+    }
+
+    public Refusals refusals() {
+        return refusals;
+    }
+
+    public ToleratedRequests tolerated() {
+        return tolerated;
+    }
+
+    public Caller caller(ApiRequest http) {
+        return http.caller(policy.userNames());
+    }
+
+    /** Whether a request has no credentials, and acts as the user of this agent. */
+    public boolean actsAsAgent(ApiRequest http) {
+        return request(http).actsAsAgent();
+    }
+
+    /** Handler of routes that change something: identifies the caller before the body is read, for {@link Permit#of}. */
+    public void identifyWriter(ApiRequest http) {
+        Request request = request(http);
+        // The store checks what the agent writes. It must be able to drain and remove a service that the store denies.
+        Future<Rights> caller =
+                request.actsAsAgent() ? Future.succeededFuture(GrantedRights.UNLIMITED) : rights(request, true);
+        http.proceed(caller.map(rights -> http.attach(new Permit(this, request, rights))));
+    }
+
+    /** Handler of reads that the store checks itself: refuses a caller that needs credentials and has none. */
+    public void identifyReader(ApiRequest http) {
+        http.proceed(rights(request(http), false));
+    }
+
+    /** Handler of lookups: identifies the caller if they need read permission, for {@link ReadScope#of}. */
+    public void identifyLookup(ApiRequest http) {
+        if (!policy.readPermission()) {
+            http.proceed(Future.succeededFuture());
+            return;
+        }
+        Request request = request(http);
+        http.proceed(rights(request, false).map(rights -> http.attach(new ReadScope(this, request, http::isOver))));
+    }
+
+    /** Fails with a {@link RejectedException} unless the request has valid credentials or needs none. */
+    Future<Rights> rights(Request request, boolean forChange) {
+        return find(request, forChange)
+                .transform((rights, cause) -> cause == null && rights != GrantedRights.NONE
+                        ? Future.succeededFuture(rights)
+                        : Future.failedFuture(cause == null ? withoutCredentials(request) : failure(request, cause)));
+    }
+
+    private Future<Rights> find(Request request, boolean forChange) {
+        Caller caller = request.caller();
+        if (caller.hasCredentials() || !request.isTrusted()) {
+            return identities.of(caller, forChange);
+        }
+        if (!users.authentication().isEnabled()) {
+            return Future.succeededFuture(GrantedRights.UNLIMITED);
+        }
+        // Without --read-user, what the agent holds was read as its user.
+        return policy.readPermission() && users.reader() != null
+                ? identities.ofTrusted()
+                : identities.ofTrusted().otherwise(GrantedRights.UNLIMITED);
+    }
+
+    /** Asks what lookups without credentials may read, because the first one may come while the store is away. */
+    public void learnOwnAccess() {
+        if (policy.readPermission()) {
+            var unusedTrusted = identities.ofTrusted();
+            var unusedReader = identities.ofReader().compose(rights -> rights.coversAll(Rights.Action.READ));
+        }
+    }
+
+    /** Returns whether authentication is enabled, and what lookups without credentials may read. It has nothing of callers. */
+    public JsonObject ownAccess() {
+        return JsonObject.of("authentication", isAuthenticationEnabled(), "reads", identities.ownReads());
+    }
+
+    /** Applies the {@link #ownAccess} of an earlier run until the store responds. It never turns authentication off. */
+    public void assumeOwnAccess(JsonObject saved) {
+        JsonReader json = new JsonReader(saved);
+        if (json.flag("authentication")) {
+            users.authentication().assumeEnabled();
+        }
+        identities.assumeOwnReads(json.child("reads"));
+    }
+
+    private RejectedException withoutCredentials(Request request) {
+        String exempt = policy.anonymous() == AccessPolicy.Hosts.NONE
+                ? "No caller"
+                : "Only direct callers on the agent's host, not proxies and checks,";
+        String advice = "send a token (Authorization: Bearer, X-Consul-Token) or the certificate of a user. " + exempt
+                + " may do without: see --anonymous-hosts";
+        return refuse(request, 401, "", "authentication is enabled: " + advice);
+    }
+
+    /** Returns the response to an error of the store about the caller. */
+    RejectedException failure(Request request, Throwable cause) {
+        if (cause instanceof RejectedException rejected) {
+            return rejected;
+        }
+        int status = StoreErrors.status(cause);
+        String name = Objects.toString(request.caller().commonName(), "");
+        if (!name.isEmpty() && EtcdError.USER_EMPTY.matches(cause)) {
+            String reason = "this agent has no --agent-user, so it cannot ask for the permissions of a certificate";
+            return refuse(request, 401, name, reason + ": send a token");
+        }
+        if (status == 401 && name.isEmpty()) {
+            String reason = "the token is unknown, revoked or expired (" + cause.getMessage() + ")";
+            return refuse(request, 401, "", reason + ": log in again, or see 'rollcall token create'");
+        }
+        if (status == 401 || status == 403) {
+            String user = name.isEmpty() ? "the user" : "the user " + name + " of the certificate";
+            return refuse(request, 403, name, "the store refuses " + user + ": " + cause.getMessage());
+        }
+        return new RejectedException(503, "the permissions cannot be checked (" + cause.getMessage() + "): try again");
+    }
+
+    /** Counts and logs a refusal. */
+    RejectedException refuse(Request request, int status, String user, String reason) {
+        refusals.add(status, request.route(), request.caller().address(), () -> Future.succeededFuture(user), reason);
+        if (status == 401) {
+            request.challenge().run();
+        }
+        return new RejectedException(status, reason);
+    }
+
+    /** Fails unless the rights allow an action on all these services. */
+    Future<Void> require(Request request, Rights rights, Rights.Action action, Collection<String> services) {
+        return rights.select(action, services)
+                .recover(cause -> Future.failedFuture(failure(request, cause)))
+                .compose(allowed -> services.stream()
+                        .filter(allowed.negate())
+                        .findFirst()
+                        .map(service -> Future.<Void>failedFuture(denial(request, rights, action, service)))
+                        .orElseGet(Future::succeededFuture));
+    }
+
+    RejectedException denial(Request request, Rights rights, Rights.Action action, String service) {
+        String verb = action == Rights.Action.READ ? "read" : "write";
+        String user = rights.user().isEmpty() ? "the user" : "user " + rights.user();
+        String permission = verb + " permission on " + InstanceRecord.INSTANCES + service + "/";
+        return refuse(request, 403, rights.user(), "Permission denied: " + user + " needs " + permission);
+    }
+
+    /**
+     * Checks that the user of this agent may write a service, before any check of it runs. If the store does not respond, its
+     * refusal comes later.
+     */
+    Future<Void> requireRegistrable(String service) {
+        if (!users.authentication().isEnabled()) {
+            return Future.succeededFuture();
+        }
+        return identities
+                .ofAgent(true)
+                .compose(own -> Identities.within(Identities.FALLBACK_MS, own.allows(Rights.Action.WRITE, service)))
+                .transform((allowed, failure) -> {
+                    Throwable cause = failure == null && !allowed ? EtcdError.PERMISSION_DENIED.exception() : failure;
+                    if (cause == null || !StoreErrors.isDenied(cause)) {
+                        return Future.succeededFuture();
+                    }
+                    String reason = RegistrationRefusedException.denial(
+                            users.name(), service, String.valueOf(cause.getMessage()));
+                    return Future.failedFuture(new RegistrationRefusedException(service, reason, true));
+                });
+    }
+
+    /** Returns which services a request may write, and so see the targets and outputs of their checks. Never fails. */
+    public Future<Predicate<String>> owned(ApiRequest http, Collection<String> services) {
+        Request request = request(http);
+        return (request.actsAsAgent() ? Future.succeededFuture(GrantedRights.UNLIMITED) : find(request, false))
+                .compose(rights -> rights.select(Rights.Action.WRITE, services))
+                .recover(cause -> Future.succeededFuture(service -> false));
+    }
+
+    /** Returns the test of the services that DNS may show; null if it shows all. */
+    public @Nullable Function<String, Future<Boolean>> readableByDns(Vertx vertx) {
+        Context loop = vertx.getOrCreateContext();
+        Function<String, Future<Boolean>> readable = service -> {
+            Future<Boolean> known = identities.ofReaderAtOnce(service);
+            if (known != null) {
+                return known;
+            }
+            // The threads of DNS have no timers.
+            return Future.future(asked -> loop.runOnContext(task -> identities
+                    .ofReader()
+                    .compose(rights -> rights.allows(Rights.Action.READ, service))
+                    .onComplete(asked)));
+        };
+        return policy.readPermission() ? readable : null;
+    }
+
+    /**
+     * Fails unless the caller has the role {@code root}. No host is trusted without credentials. If an agent without a store
+     * has responded, nothing is assumed about authentication, because the store exists.
+     */
+    public Future<Void> requireRoot(ApiRequest http) {
+        Request request = request(http);
+        return identities
+                .of(request.caller(), true)
+                .compose(rights -> requireRoot(request, rights))
+                .recover(cause -> Future.failedFuture(failure(request, cause)));
+    }
+
+    private Future<Void> requireRoot(Request request, Rights rights) {
+        if (rights == GrantedRights.UNLIMITED && !users.authentication().isKnown() && identities.wasReferred()) {
+            return Future.failedFuture(EtcdError.NOT_SUPPORTED_FOR_LEARNER.exception());
+        }
+        if (rights == GrantedRights.NONE) {
+            String advice = "authentication is enabled: send the token or the certificate of a user with the role root";
+            throw refuse(request, 401, "", advice);
+        }
+        String reason = "only users with the role root may read this";
+        return rights.isRoot()
+                .compose(root -> root
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(refuse(request, 403, rights.user(), reason)));
+    }
+
+    /** Returns the recorder of the refusals that the store decides. */
+    public StoreRefusals storeRefusals() {
+        return new StoreRefusals(this, identities, refusals);
+    }
+}

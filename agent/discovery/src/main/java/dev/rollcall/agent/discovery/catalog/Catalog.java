@@ -1,0 +1,538 @@
+package dev.rollcall.agent.discovery.catalog;
+
+import dev.rollcall.agent.api.http.StoreErrors;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.api.http.request.Forwarding;
+import dev.rollcall.agent.api.http.request.VoterClient;
+import dev.rollcall.agent.discovery.access.ReadScope;
+import dev.rollcall.agent.discovery.catalog.CatalogStatus.State;
+import dev.rollcall.agent.discovery.catalog.filter.Expression;
+import dev.rollcall.agent.discovery.catalog.filter.Filter;
+import dev.rollcall.registry.agents.NodeList;
+import dev.rollcall.registry.dns.DnsCatalog;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.InstancePages;
+import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.SnapshotIndex;
+import dev.rollcall.registry.table.Subscription;
+import dev.rollcall.registry.table.TableSnapshot;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.WorkerExecutor;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers for all services; nothing else in an agent knows them all. It reads the latest snapshot of the endpoint table, so that
+ * it returns the same state as {@link Lookup}. If the table holds single services, a voter answers instead, or the store is read
+ * page by page.
+ *
+ * <p>The first filtered query starts an index, and each query updates it to the snapshot. The index only preselects candidates
+ * for the filter. All instances are tested if the index is starting, is behind, or if the filter selects more than a
+ * few percent of them, because a full scan is then faster. A dedicated thread runs all queries.
+ */
+public final class Catalog {
+    /** Maximum number of running and queued queries. */
+    public static final int MAX_QUERIES = 100;
+    /** Memory of an indexed instance with two tags and three metadata pairs; measured and rounded up. */
+    public static final int INSTANCE_BYTES = 1_200;
+
+    /** Memory of a tag or a metadata pair in the index, without its text. */
+    private static final int VALUE_BYTES = 200;
+
+    private static final long INDEX_BYTES = 8 << 20;
+    /** Maximum number of index changes applied within a query; the remaining ones are applied between queries. */
+    private static final int MAX_CHANGES_PER_QUERY = 1_000;
+    /** Up to this size an index lookup and a full scan both take less than a millisecond. */
+    private static final int SMALL_INDEX = 1_000;
+
+    private static final int SAMPLE = 256;
+    /** Maximum number of matches in a sample for which the index is used. */
+    private static final int MAX_SAMPLE_MATCHES = SAMPLE / 50;
+
+    /**
+     * Limits of the index.
+     *
+     * @param maxInstances limit of the index, in units of {@link #INSTANCE_BYTES}; above it there is no index
+     * @param startWaitMs how long a query waits for the index to start
+     * @param retryMs delay between a failed start and the next one
+     */
+    record Limits(long maxInstances, long startWaitMs, long retryMs) {
+        Limits(long maxInstances) {
+            this(maxInstances, 2_000, 5_000);
+        }
+    }
+
+    /** @param memoryCheck returns why there can be no index; null if there can */
+    record Indexing(Limits limits, Supplier<@Nullable String> memoryCheck, Supplier<InstanceIndex> factory) {}
+
+    private final Vertx vertx;
+    private final EndpointTable table;
+    private final SnapshotIndex<Selection> selections = new SnapshotIndex<>(Selection::of);
+    private final boolean enabled;
+    private final Limits limits;
+    private final Supplier<@Nullable String> memoryCheck;
+    private final IndexStarter starter;
+    private final AtomicInteger queries;
+    private final AtomicBoolean updating = new AtomicBoolean();
+    private final LongAdder indexed = new LongAdder();
+    private final LongAdder scanned = new LongAdder();
+    private final Scans scans;
+    private final VoterClient voter;
+    private final Forwarding forwarding;
+    private final RemoteSearches searches;
+    /** The catalog of this site, if this one is of another. */
+    private final @Nullable Catalog parent;
+
+    private final Map<String, Catalog> ofSites = new ConcurrentHashMap<>();
+    private @Nullable WorkerExecutor worker;
+    private volatile @Nullable String limitReason;
+    /** Memory that an index of the last queried snapshot takes, or would take. */
+    private volatile long indexBytes;
+
+    /**
+     * Creates a catalog. The index starts with the first query.
+     *
+     * @param enabled false to reject queries; see {@link #isEnabled}
+     * @param maxInstances limit of the index, in units of {@link #INSTANCE_BYTES}; above it there is no index
+     * @param voter answers while the table holds single services
+     */
+    public Catalog(Vertx vertx, EndpointTable table, boolean enabled, long maxInstances, VoterClient voter) {
+        this(vertx, table, enabled, indexing(maxInstances, MemoryCheck::obstacle), voter, null);
+    }
+
+    Catalog(
+            Vertx vertx,
+            EndpointTable table,
+            boolean enabled,
+            Indexing indexing,
+            VoterClient voter,
+            @Nullable Catalog parent) {
+        this.parent = parent;
+        this.limits = indexing.limits();
+        this.queries = parent == null ? new AtomicInteger() : parent.queries;
+        this.scans =
+                new Scans(vertx, table, limits.maxInstances() * INSTANCE_BYTES, parent == null ? null : parent.scans);
+        this.voter = voter;
+        this.forwarding = new Forwarding(voter);
+        this.searches = new RemoteSearches(new EventLoopExecutor(vertx), scans, voter);
+        this.vertx = vertx;
+        this.table = table;
+        this.enabled = enabled;
+        this.memoryCheck = indexing.memoryCheck();
+        this.starter = new IndexStarter(indexing.factory(), limits.retryMs());
+        Set<String> cached = ofSites.keySet();
+        table.sites().onChange(() -> cached.retainAll(table.directory().links().keySet()));
+    }
+
+    private static Indexing indexing(long maxInstances, Supplier<@Nullable String> memoryCheck) {
+        return new Indexing(new Limits(maxInstances), memoryCheck, IndexLoader::start);
+    }
+
+    /**
+     * Returns all services, as the same object while nothing changes; or only their version, see {@link Selection#paged}. Fails
+     * with {@link Lookup.NotLoadedException}.
+     */
+    public Future<Selection> all() {
+        if (!table.ready().succeeded()) {
+            return Future.failedFuture(new Lookup.NotLoadedException());
+        }
+        TableSnapshot snapshot = table.snapshot();
+        if (snapshot.holdsAll() || table.hasAllFromDisk()) {
+            return Future.succeededFuture(selections.of(snapshot));
+        }
+        String outage = table.storeFailure();
+        if (outage == null && table.isUnconfirmed()) {
+            outage = "no quorum responds";
+        }
+        return outage != null
+                ? Future.failedFuture(new CatalogException("this agent does not hold all services, and cannot read"
+                        + " them (" + outage + "): try again, or ask for a service that its clients use"))
+                : table.versionOfAll().map(version -> new Selection(List.of(), version, false, true));
+    }
+
+    /** Returns the services that the table has in memory, which need not be all. */
+    public Selection held() {
+        return selections.of(table.snapshot());
+    }
+
+    /** Returns the catalog of a linked site, which has no index and asks no voter; this one for any other name. */
+    public Future<Catalog> site(String name) {
+        if (name.equals(SiteDirectory.ALL) && !table.directory().links().isEmpty()) {
+            return Future.failedFuture(
+                    new InvalidServiceException("a list of all services is of one site: name the site, or a service"));
+        }
+        if (!table.directory().links().containsKey(name)) {
+            return Future.succeededFuture(this);
+        }
+        return table.sites().table(name).map(copies -> ofSites.compute(name, (same, known) -> ofCopies(copies, known)));
+    }
+
+    private Catalog ofCopies(EndpointTable copies, @Nullable Catalog known) {
+        Indexing none = indexing(limits.maxInstances(), () -> "no index");
+        return known != null && known.table == copies ? known : new Catalog(vertx, copies, enabled, none, voter, this);
+    }
+
+    /** Returns the services that a request may read. The pages of a {@link Selection#paged} result are filtered when they are read. */
+    public Future<Selection> all(ApiRequest request) {
+        return all().compose(all -> all.readable(request));
+    }
+
+    /** Whether the table has all services, or is not loaded yet. */
+    public boolean isLocal() {
+        return !table.ready().succeeded() || table.snapshot().holdsAll() || table.hasAllFromDisk();
+    }
+
+    /** Runs a query over all services, or lets a voter answer it if this agent does not hold them. */
+    public void orVoter(ApiRequest request, Runnable query) {
+        orVoter(request, reset -> {}, query);
+    }
+
+    /** @param onForwarded receives a task that withdraws the request from the voter, and runs the query instead */
+    public void orVoter(ApiRequest request, Consumer<Runnable> onForwarded, Runnable query) {
+        Throwable error = table.storeError();
+        if (isLocal() || parent != null || (error != null && StoreErrors.isDenied(error))) {
+            query.run();
+            return;
+        }
+        // A voter would filter by the permissions of this agent.
+        ReadScope scope = ReadScope.of(request);
+        Consumer<Runnable> onRevoked =
+                reset -> scope.recheck(() -> scope.coversAll().expecting(all -> all), reset);
+        scope.coversAll()
+                .map(all -> {
+                    if (all) {
+                        forwarding.handle(request, table.isOutdated(), onRevoked.andThen(onForwarded), query);
+                    } else {
+                        query.run();
+                    }
+                    return all;
+                })
+                .onFailure(request::fail);
+    }
+
+    /** Returns the readers of the store, for a {@link Selection#paged} result. */
+    public Scans scans() {
+        return scans;
+    }
+
+    /**
+     * Passes all services to a receiver, in one or more pages and on any thread. A service can continue on the next page.
+     * While the store is away, these are the services that the table holds, so that a gateway can start.
+     */
+    public Future<Void> forEach(Consumer<List<ServiceView>> receiver) {
+        boolean onlyHeld = parent == null && !isLocal() && table.isOutdated() && table.heldServices() > 0;
+        Future<Selection> known = onlyHeld ? Future.succeededFuture(held()) : all();
+        return known.compose(all -> all.paged()
+                ? scanWithFailovers(receiver)
+                : run(deadline -> {
+                            receiver.accept(all.services());
+                            return true;
+                        })
+                        .mapEmpty());
+    }
+
+    /** A service without local instances is on no page, so the pages of the sites to which it can fail over follow. */
+    private Future<Void> scanWithFailovers(Consumer<List<ServiceView>> receiver) {
+        SiteDirectory sites = table.directory();
+        InstancePages pages = table.pages(stored -> true);
+        Future<Void> read = scans.forEach(pages, receiver);
+        for (String site : sites.links().keySet()) {
+            Predicate<ServiceRules> namesSite =
+                    rules -> sites.failoverOf(rules).to().contains(site);
+            Predicate<ServiceView> isUsed =
+                    view -> namesSite.test(pages.failovers().getOrDefault(view.name(), ServiceRules.NONE));
+            read = read.compose(previous -> namesSite.test(ServiceRules.NONE)
+                            || pages.failovers().values().stream().anyMatch(namesSite)
+                    ? site(site)
+                            .compose(other -> other.forEach(page ->
+                                    receiver.accept(page.stream().filter(isUsed).toList())))
+                    : Future.succeededFuture());
+        }
+        return read;
+    }
+
+    /** Finds the first matches among all instances. */
+    public Future<List<Instance>> search(InstanceSearch search) {
+        if (!table.ready().succeeded()) {
+            return Future.failedFuture(new Lookup.NotLoadedException());
+        }
+        TableSnapshot snapshot = table.snapshot();
+        return snapshot.holdsAll()
+                ? run(deadline -> search.new Matches().add(snapshot.services()).found)
+                : searches.find(search);
+    }
+
+    /** Returns services among whose instances are all those of an agent. */
+    public Future<List<ServiceView>> withInstancesOf(String agent) {
+        Function<Instance, ServiceView> alone = one -> ServiceView.of(one.service(), 0, List.of(one));
+        return isLocal()
+                ? all().map(Selection::services)
+                : search(new InstanceSearch(InstanceSearch.By.AGENT, agent))
+                        .map(found -> found.stream().map(alone).toList());
+    }
+
+    /** See {@link EndpointTable#subscribeAll}. */
+    public Subscription subscribe(Runnable listener) {
+        return table.subscribeAll(listener);
+    }
+
+    /** Returns the indexes for DNS, with the names of nodes. */
+    public DnsCatalog names(NodeList nodes) {
+        return new NodeSearch(table, this, nodes, voter, new EventLoopExecutor(vertx));
+    }
+
+    /** Whether filtered queries are enabled. */
+    public boolean isEnabled() {
+        return enabled;
+    }
+
+    /**
+     * Finds the instances that match a filter.
+     *
+     * @param filter see {@link Filter}
+     * @return fails with a {@link dev.rollcall.agent.discovery.catalog.filter.FilterException} or a {@link CatalogException}
+     */
+    public Future<Selection> query(String filter) {
+        TableSnapshot snapshot = table.snapshot();
+        return snapshot.holdsAll()
+                ? run(deadline -> new Search(filter, deadline).all(snapshot))
+                : Future.failedFuture(new CatalogException("this agent no longer holds all services: try again"));
+    }
+
+    /** Finds the instances of one service that match a filter. */
+    public Future<ServiceView> query(ServiceView service, String filter) {
+        return run(deadline -> service.with(new Search(filter, deadline).matching(service.instances())));
+    }
+
+    /** Finds the instances of a page that match a filter. */
+    public Future<List<ServiceView>> query(List<ServiceView> page, String filter) {
+        return run(deadline -> select(page, new Search(filter, deadline)::matches));
+    }
+
+    /** Returns the services that have wanted instances, with only those. */
+    static List<ServiceView> select(List<ServiceView> services, Predicate<Instance> wanted) {
+        return services.stream()
+                .map(view -> view.with(view.instances().stream().filter(wanted).toList()))
+                .filter(view -> !view.instances().isEmpty())
+                .toList();
+    }
+
+    /**
+     * Runs another kind of query on the catalog's thread, within the same limits.
+     *
+     * @param query has to call its argument repeatedly, which throws to abort a query that takes too long
+     * @return fails with what the query throws, or with a {@link CatalogException}
+     */
+    public <T> Future<T> run(Function<Runnable, T> query) {
+        if (queries.incrementAndGet() > MAX_QUERIES) {
+            queries.decrementAndGet();
+            return Future.failedFuture(
+                    new CatalogException("too many filtered queries (limit " + MAX_QUERIES + "): try again later"));
+        }
+        Deadline deadline = new Deadline();
+        Callable<T> task = () -> {
+            deadline.run();
+            return query.apply(deadline);
+        };
+        return worker().executeBlocking(task, false).onComplete(done -> queries.decrementAndGet());
+    }
+
+    /** The first task starts the thread. */
+    private synchronized WorkerExecutor worker() {
+        if (worker == null) {
+            worker = vertx.createSharedWorkerExecutor("catalog", 1);
+        }
+        return worker;
+    }
+
+    private @Nullable InstanceIndex index() {
+        if (starter.state() == State.IDLE) {
+            limitReason = memoryCheck.get();
+        }
+        return limitReason == null ? starter.get(limits.startWaitMs()) : null;
+    }
+
+    /** Applies pending changes in steps, so that queued queries can run in between. */
+    private void updateLater() {
+        InstanceIndex index = starter.running();
+        if (index != null && isLocal() && updating.compareAndSet(false, true)) {
+            worker().executeBlocking(() -> updateIndex(index, table.snapshot()), false)
+                    .onComplete(step -> {
+                        updating.set(false);
+                        if (step.succeeded() && !step.result() && isWithinLimit(table.snapshot())) {
+                            updateLater();
+                        }
+                    });
+        }
+    }
+
+    /** Applies changes of a snapshot to the index, up to a limit. Returns whether the index is up to date. */
+    private boolean updateIndex(InstanceIndex index, TableSnapshot snapshot) {
+        try {
+            if (index.isUpToDate(snapshot) || isWithinLimit(snapshot)) {
+                return index.update(snapshot, MAX_CHANGES_PER_QUERY);
+            }
+            if (index.size() > 0) {
+                index.clear();
+            }
+            return false;
+        } catch (RuntimeException broken) {
+            starter.discard(index);
+            throw new CatalogException("the index failed: " + broken + "; the next query restarts it");
+        }
+    }
+
+    private boolean isWithinLimit(TableSnapshot snapshot) {
+        long size = snapshot.services().stream()
+                .flatMap(view -> view.instances().stream())
+                .mapToLong(Catalog::indexBytes)
+                .sum();
+        indexBytes = size;
+        return size / INSTANCE_BYTES <= limits.maxInstances();
+    }
+
+    /** Returns the memory of an indexed instance. The index copies its metadata, and keeps it after its deletion. */
+    private static long indexBytes(Instance instance) {
+        long values = (long) instance.tags().size() + instance.meta().size();
+        long checks = instance.details().checks().size();
+        long bytes = VALUE_BYTES * values + VALUE_BYTES * checks / 2;
+        for (String tag : instance.tags()) {
+            bytes += tag.length();
+        }
+        for (Map.Entry<String, String> pair : instance.meta().entrySet()) {
+            bytes += 2L * (pair.getKey().length() + pair.getValue().length());
+        }
+        return Math.max(INSTANCE_BYTES, bytes);
+    }
+
+    /** Returns the current state. Thread-safe. */
+    public CatalogStatus status() {
+        if (!enabled) {
+            return new CatalogStatus(State.OFF, 0, 0, null);
+        }
+        String reason = limitReason;
+        if (reason != null) {
+            return new CatalogStatus(State.LIMITED, 0, 0, reason);
+        }
+        InstanceIndex index = starter.running();
+        long bytes = indexBytes;
+        if (index == null) {
+            return new CatalogStatus(starter.state(), 0, 0, starter.failure());
+        }
+        if (bytes / INSTANCE_BYTES > limits.maxInstances()) {
+            reason = "an index requires " + bytes + " bytes, its limit is " + limits.maxInstances() * INSTANCE_BYTES;
+            return new CatalogStatus(State.LIMITED, index.size(), INDEX_BYTES, reason);
+        }
+        return new CatalogStatus(starter.state(), index.size(), INDEX_BYTES + bytes, starter.failure());
+    }
+
+    /** Returns the number of running and queued queries. */
+    public int queries() {
+        return queries.get();
+    }
+
+    /** Returns the number of queries that used the index. */
+    public long indexedQueries() {
+        return indexed.sum();
+    }
+
+    /** Returns the number of queries that tested all instances. */
+    public long scannedQueries() {
+        return scanned.sum();
+    }
+
+    /** Stops the index asynchronously. */
+    public void close() {
+        starter.close();
+    }
+
+    /** A query, run on the catalog's thread. */
+    private final class Search {
+        private final Expression<Instance> filter;
+        private final @Nullable InstanceIndex index;
+        private final Runnable deadline;
+
+        Search(String filter, Runnable deadline) {
+            this.filter = Filter.parse(filter);
+            this.index = isLocal() ? index() : null;
+            this.deadline = deadline;
+        }
+
+        Selection all(TableSnapshot snapshot) {
+            List<ServiceView> all = snapshot.services();
+            List<Instance> candidates = candidates(snapshot, all);
+            List<ServiceView> services = new ArrayList<>();
+            if (candidates == null) {
+                scanned.increment();
+                services.addAll(select(all, this::matches));
+            } else {
+                indexed.increment();
+                matching(candidates).stream()
+                        .sorted(Comparator.comparing(Instance::id))
+                        .collect(Collectors.groupingBy(Instance::service, TreeMap::new, Collectors.toList()))
+                        .forEach((name, own) ->
+                                services.add(snapshot.service(name).with(own)));
+            }
+            return new Selection(services, snapshot.version(), snapshot.isIncomplete(), false);
+        }
+
+        private List<Instance> matching(List<Instance> instances) {
+            return instances.stream().filter(this::matches).toList();
+        }
+
+        boolean matches(Instance instance) {
+            return filter.test(instance, deadline);
+        }
+
+        /** Returns the candidates selected by the index; null if all instances have to be tested. */
+        private @Nullable List<Instance> candidates(TableSnapshot snapshot, List<ServiceView> all) {
+            if (index == null) {
+                return null;
+            }
+            if (!updateIndex(index, snapshot)) {
+                updateLater();
+                return null;
+            }
+            Expression<Instance> expression = index.indexed(filter);
+            return expression != null && (index.size() <= SMALL_INDEX || isSelective(expression, all, index.size()))
+                    ? index.find(expression)
+                    : null;
+        }
+
+        /** Whether the expression matches only few instances of an evenly spaced sample. */
+        private boolean isSelective(Expression<Instance> expression, List<ServiceView> all, int size) {
+            int step = size / SAMPLE;
+            int skipped = 0;
+            int matches = 0;
+            for (ServiceView view : all) {
+                for (int at = step - 1 - skipped; at < view.instances().size(); at += step) {
+                    matches += expression.test(view.instances().get(at), deadline) ? 1 : 0;
+                }
+                skipped = (skipped + view.instances().size()) % step;
+            }
+            return matches <= MAX_SAMPLE_MATCHES;
+        }
+    }
+}

@@ -1,0 +1,62 @@
+package dev.rollcall.agent.discovery.catalog;
+
+import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.table.ServiceView;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Locale;
+import java.util.StringJoiner;
+import java.util.regex.Pattern;
+
+/**
+ * The parameter {@code search} of lists over all services: selects the instances that contain all of its words, in any
+ * case. Unlike a filter it needs no field names and no index.
+ */
+public final class TextSearch {
+    public static final String PARAMETER = "search";
+
+    private static final int MAX_LENGTH = 200;
+    private static final Pattern SPACES = Pattern.compile("\\s+");
+
+    private final Catalog catalog;
+    private final List<String> words;
+
+    /** @throws RejectedException if the request's search is too long */
+    public TextSearch(List<String> parameters, Catalog catalog) {
+        String text = String.join(" ", parameters);
+        if (text.length() > MAX_LENGTH) {
+            throw new RejectedException(400, "the search is too long: use at most " + MAX_LENGTH + " characters");
+        }
+        this.catalog = catalog;
+        this.words =
+                text.isBlank() ? List.of() : List.of(SPACES.split(text.strip().toLowerCase(Locale.ROOT), -1));
+    }
+
+    /** Returns the matching part of a selection. The pages of a {@link Selection#paged} one are searched when they are read. */
+    public Future<Selection> in(Selection all) {
+        return words.isEmpty() || all.paged()
+                ? Future.succeededFuture(all)
+                : in(all.services()).map(all::with);
+    }
+
+    /** Returns the services of a page that have matching instances, with only those. */
+    public Future<List<ServiceView>> in(List<ServiceView> page) {
+        return words.isEmpty()
+                ? Future.succeededFuture(page)
+                : catalog.run(deadline -> Catalog.select(page, instance -> matches(instance, deadline)));
+    }
+
+    /** The web page has the same rule for the instances of one service. */
+    private boolean matches(Instance instance, Runnable deadline) {
+        deadline.run();
+        StringJoiner text = new StringJoiner(" ");
+        text.add(instance.service()).add(instance.id());
+        text.add(instance.registeredName()).add(instance.registeredId());
+        text.add(instance.address() + ":" + instance.port());
+        text.add(instance.zone()).add(instance.agent().id());
+        instance.tags().forEach(text::add);
+        instance.meta().forEach((key, value) -> text.add(key + "=" + value));
+        return words.stream().allMatch(text.toString().toLowerCase(Locale.ROOT)::contains);
+    }
+}

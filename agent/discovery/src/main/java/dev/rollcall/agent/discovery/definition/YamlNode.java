@@ -1,0 +1,367 @@
+package dev.rollcall.agent.discovery.definition;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.Values;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.yaml.snakeyaml.LoaderOptions;
+import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.error.Mark;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
+import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
+import org.yaml.snakeyaml.reader.ReaderException;
+
+/** A YAML value with its position, so that error messages can name line and column. */
+public sealed interface YamlNode {
+    /** The position, e.g. {@code line 3, column 5}. */
+    String place();
+
+    /** The text of this scalar, which must not be blank. {@code what} names the node in an error, here and below. */
+    default String asText(String what) throws ConfigException {
+        if (this instanceof Scalar scalar && !scalar.text().isBlank()) {
+            return scalar.text();
+        }
+        throw new ConfigException(place() + ": " + what + " needs a value");
+    }
+
+    default String asTextOrEmpty(String what) throws ConfigException {
+        if (this instanceof Scalar scalar) {
+            return scalar.text();
+        }
+        throw new ConfigException(place() + ": " + what + " needs a plain value");
+    }
+
+    default List<YamlNode> asList(String what) throws ConfigException {
+        if (this instanceof Sequence sequence) {
+            return sequence.items();
+        }
+        throw new ConfigException(place() + ": " + what + " must be a list");
+    }
+
+    default Mapping asMapping(String what) throws ConfigException {
+        if (this instanceof Mapping mapping) {
+            return mapping;
+        }
+        throw new ConfigException(place() + ": " + what + " must be a mapping of keys to values");
+    }
+
+    /** A string, number, boolean or null, as written. */
+    record Scalar(String text, String place) implements YamlNode {}
+
+    /** A list. */
+    record Sequence(List<YamlNode> items, String place) implements YamlNode {}
+
+    /** A mapping, in the order written. */
+    record Mapping(Map<String, Entry> entries, String place) implements YamlNode {
+        /**
+         * Refuses unknown keys, and returns the entries that have a value: a key without one means the default. Runs before the check
+         * for missing keys, because a misspelt key causes both errors and this one is the cause.
+         */
+        Mapping known(List<String> known) throws ConfigException {
+            Map<String, Entry> set = new LinkedHashMap<>();
+            for (Entry entry : entries.values()) {
+                // JSON usually has wanAddress for wan-address.
+                String key = entry.key().replaceAll("(?<=[a-z])(?=[A-Z])", "-");
+                key = key.equals(entry.key()) ? key : key.toLowerCase(Locale.ROOT);
+                if (!known.contains(key)) {
+                    throw entry.unknown(known);
+                }
+                if (!entry.isEmpty()
+                        && set.put(key, new Entry(key, entry.place(), entry.value(), entry.isTemplate())) != null) {
+                    throw new ConfigException(entry.place() + ": '" + key + "' is given twice");
+                }
+            }
+            return new Mapping(set, place);
+        }
+
+        /** The entries below a key; none if the key is missing. */
+        Collection<Entry> entriesOf(String key) throws ConfigException {
+            Entry entry = entries.get(key);
+            return entry == null
+                    ? List.of()
+                    : entry.value().asMapping(key).entries.values();
+        }
+
+        /** The parsed value of a key, or the default if the key is missing. */
+        public <T> T value(String key, T defaultValue, Values.Reader<T> reader) throws ConfigException {
+            Entry entry = entries.get(key);
+            return entry == null ? defaultValue : entry.read(reader);
+        }
+    }
+
+    /**
+     * One entry of a mapping, with the position of its key.
+     *
+     * @param isTemplate whether the entry may exist only for aliases: its value has an anchor, or its key begins with {@code x-}
+     */
+    record Entry(String key, String place, YamlNode value, boolean isTemplate) {
+        public ConfigException unknown(List<String> known) {
+            return new ConfigException(place + ": unknown key '" + key + "', known are " + String.join(", ", known));
+        }
+
+        /** Whether the key has no value. */
+        public boolean isEmpty() {
+            return value instanceof Scalar scalar && scalar.text().isBlank();
+        }
+
+        public String text() throws ConfigException {
+            return value.asText(key);
+        }
+
+        /** The items of a list, or the one value. */
+        public List<String> texts() throws ConfigException {
+            List<String> texts = new ArrayList<>();
+            for (YamlNode item : value instanceof Sequence list ? list.items() : List.of(value)) {
+                texts.add(item.asTextOrEmpty(key));
+            }
+            return texts;
+        }
+
+        public <T> T read(Values.Reader<T> reader) throws ConfigException {
+            String text = text();
+            try {
+                return reader.read(text);
+            } catch (ConfigException e) {
+                throw new ConfigException(value.place() + ": " + key + ": " + e.line());
+            }
+        }
+    }
+
+    /**
+     * Parses one document of YAML or JSON, and resolves its aliases. Empty documents are ignored.
+     *
+     * @return its root; null if the document is empty
+     * @throws ConfigException if the text is not valid; the message begins with the position
+     */
+    static @Nullable YamlNode parse(String text) throws ConfigException {
+        return new Reader(false).parse(text);
+    }
+
+    /** Parses the body of a request, within limits that an event loop can afford. */
+    static Mapping parseBody(String text) throws ConfigException {
+        YamlNode root = new Reader(true).parse(text);
+        if (root == null) {
+            throw new ConfigException("the body is empty: send at least {\"port\":8080}");
+        }
+        return root.asMapping("the body");
+    }
+
+    /** Converts the nodes of SnakeYAML and the tokens of Jackson. */
+    final class Reader {
+        /** Bounds the recursion, also of an alias that refers to itself. */
+        private static final int MAX_DEPTH = 16;
+        /** Bounds the memory, which nested aliases would multiply. */
+        private static final int MAX_VALUES = 200_000;
+
+        private static final int MAX_BODY_VALUES = 8_000;
+
+        /** SnakeYAML takes up to 200 times the size of a text. */
+        private static final int MAX_BODY_YAML_KIB = 8;
+
+        private static final JsonFactory JSON = new JsonFactory();
+        private static final Pattern ESCAPE_OR_TAB = Pattern.compile("\\\\.|\t");
+
+        /** Text that is copied from web pages has these, and they look like spaces. */
+        private static final char NO_BREAK_SPACE = 0xa0;
+
+        private final boolean ofRequest;
+        private int values;
+
+        private Reader(boolean ofRequest) {
+            this.ofRequest = ofRequest;
+        }
+
+        /** Tries JSON first, because YAML 1.1 refuses or changes some characters of its strings. */
+        private @Nullable YamlNode parse(String text) throws ConfigException {
+            try (JsonParser parser = JSON.createParser(text)) {
+                YamlNode root = parser.nextToken() == JsonToken.START_OBJECT ? json(parser, 0) : null;
+                return root != null && parser.nextToken() == null ? root : yaml(text);
+            } catch (IOException notJson) {
+                return yaml(text);
+            }
+        }
+
+        private YamlNode json(JsonParser parser, int depth) throws IOException, ConfigException {
+            String place = place(parser);
+            count(place, depth);
+            if (parser.isExpectedStartArrayToken()) {
+                List<YamlNode> items = new ArrayList<>();
+                while (parser.nextToken() != JsonToken.END_ARRAY) {
+                    items.add(json(parser, depth + 1));
+                }
+                return new Sequence(items, place);
+            }
+            if (!parser.isExpectedStartObjectToken()) {
+                return new Scalar(parser.hasToken(JsonToken.VALUE_NULL) ? "" : whole(parser.getText(), place), place);
+            }
+            Map<String, Entry> entries = new LinkedHashMap<>();
+            for (String key = parser.nextFieldName(); key != null; key = parser.nextFieldName()) {
+                String at = place(parser);
+                parser.nextToken();
+                add(entries, new Entry(key, at, json(parser, depth + 1), key.startsWith("x-")));
+            }
+            return new Mapping(entries, place);
+        }
+
+        private @Nullable YamlNode yaml(String text) throws ConfigException {
+            if (ofRequest && text.length() > MAX_BODY_YAML_KIB << 10) {
+                throw new ConfigException("a body above " + MAX_BODY_YAML_KIB + " KiB has to be a valid JSON object");
+            }
+            try {
+                return new Reader(ofRequest).document(text);
+            } catch (ConfigException e) {
+                if (!text.stripLeading().startsWith("{")) {
+                    throw e;
+                }
+                return new Reader(ofRequest).document(fromJson(text));
+            }
+        }
+
+        /** Replaces what JSON allows and YAML 1.1 does not: tabs between values, and escaped slashes. */
+        private static String fromJson(String json) {
+            return ESCAPE_OR_TAB.matcher(json).replaceAll(found -> switch (found.group()) {
+                case "\t" -> " ";
+                case "\\/" -> "/";
+                default -> Matcher.quoteReplacement(found.group());
+            });
+        }
+
+        private @Nullable YamlNode document(String text) throws ConfigException {
+            LoaderOptions options = new LoaderOptions();
+            options.setMaxAliasesForCollections(MAX_VALUES);
+            YamlNode root = null;
+            try {
+                for (Node document : new Yaml(options).composeAll(new StringReader(text))) {
+                    if (document.getTag().equals(Tag.NULL)) {
+                        continue;
+                    }
+                    if (root != null) {
+                        throw wrong(document, "more than one YAML document");
+                    }
+                    root = read(document, 0);
+                }
+            } catch (MarkedYAMLException e) {
+                String context =
+                        e.getContextMark() == null ? "" : ", in the value that starts at " + place(e.getContextMark());
+                int space = text.indexOf(NO_BREAK_SPACE);
+                String hint = space < 0
+                        ? ""
+                        : "; line " + line(text, space) + " has a no-break space: replace it with a space";
+                throw new ConfigException(place(e.getProblemMark()) + ": not YAML: " + e.getProblem() + context + hint);
+            } catch (ReaderException e) {
+                long line = line(text, text.indexOf(e.getCodePoint()));
+                throw new ConfigException(
+                        "line %d: not YAML: the character U+%04X is not allowed".formatted(line, e.getCodePoint()));
+            } catch (YAMLException e) {
+                throw new ConfigException("not YAML: " + e.getMessage());
+            }
+            return root;
+        }
+
+        private void count(String place, int depth) throws ConfigException {
+            if (depth > MAX_DEPTH) {
+                throw new ConfigException(place + ": nested too deeply");
+            }
+            int max = ofRequest ? MAX_BODY_VALUES : MAX_VALUES;
+            if (++values > max) {
+                throw new ConfigException(
+                        place + ": too many values: at most " + max + ", with those that aliases repeat");
+            }
+        }
+
+        private String whole(String text, String place) throws ConfigException {
+            if (ofRequest && !StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+                throw new ConfigException(place + ": a text contains half of a surrogate pair");
+            }
+            return text;
+        }
+
+        private void add(Map<String, Entry> entries, Entry entry) throws ConfigException {
+            if (entries.put(whole(entry.key(), entry.place()), entry) != null) {
+                throw new ConfigException(entry.place() + ": '" + entry.key() + "' is given twice");
+            }
+        }
+
+        private YamlNode read(Node node, int depth) throws ConfigException {
+            String place = place(node.getStartMark());
+            count(place, depth);
+            if (ofRequest && node.getAnchor() != null) {
+                throw wrong(node, "anchors and aliases are only for files: repeat the value");
+            }
+            if (node instanceof MappingNode mapping) {
+                return mapping(mapping, depth);
+            }
+            if (node instanceof SequenceNode sequence) {
+                List<YamlNode> items = new ArrayList<>();
+                for (Node item : sequence.getValue()) {
+                    items.add(read(item, depth + 1));
+                }
+                return new Sequence(List.copyOf(items), place);
+            }
+            return new Scalar(
+                    node.getTag().equals(Tag.NULL) ? "" : whole(((ScalarNode) node).getValue(), place), place);
+        }
+
+        private Mapping mapping(MappingNode node, int depth) throws ConfigException {
+            Map<String, Entry> entries = new LinkedHashMap<>();
+            List<YamlNode> merged = new ArrayList<>();
+            for (NodeTuple tuple : node.getValue()) {
+                if (!(tuple.getKeyNode() instanceof ScalarNode key)) {
+                    throw wrong(tuple.getKeyNode(), "a key must be plain text");
+                }
+                String name = key.getValue();
+                YamlNode value = read(tuple.getValueNode(), depth + 1);
+                boolean template = tuple.getValueNode().getAnchor() != null || name.startsWith("x-");
+                if (key.getTag().equals(Tag.MERGE)) {
+                    merged.addAll(value instanceof Sequence several ? several.items() : List.of(value));
+                } else {
+                    add(entries, new Entry(name, place(key.getStartMark()), value, template));
+                }
+            }
+            for (YamlNode defaults : merged) {
+                if (!(defaults instanceof Mapping mapping)) {
+                    throw new ConfigException(defaults.place() + ": '<<' needs a mapping, or a list of mappings");
+                }
+                mapping.entries().forEach(entries::putIfAbsent);
+            }
+            return new Mapping(entries, place(node.getStartMark()));
+        }
+
+        private static long line(String text, int index) {
+            return text.substring(0, index + 1).lines().count();
+        }
+
+        private static ConfigException wrong(Node node, String what) {
+            return new ConfigException(place(node.getStartMark()) + ": " + what);
+        }
+
+        private static String place(JsonParser parser) {
+            JsonLocation at = parser.currentTokenLocation();
+            return "line " + at.getLineNr() + ", column " + at.getColumnNr();
+        }
+
+        private static String place(Mark mark) {
+            return "line " + (mark.getLine() + 1) + ", column " + (mark.getColumn() + 1);
+        }
+    }
+}

@@ -1,0 +1,121 @@
+package dev.rollcall.agent.discovery.registration;
+
+import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.discovery.access.LocalViews;
+import dev.rollcall.agent.discovery.access.Permit;
+import dev.rollcall.common.text.Labels;
+import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.local.LocalService;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.table.Lookup;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the instance that a caller names by its label or its registered id, if the caller may change it. */
+final class InstanceFinder {
+    private static final int MAX_CHOICES = 20;
+
+    private final Lookup table;
+
+    /** By label, and by the label of the registered id. A saved service can have a label from another name of the agent. */
+    private final Function<String, Future<List<LocalService>>> byId;
+
+    InstanceFinder(Registry registry) {
+        this.table = registry.table();
+        this.byId = registry.services()
+                .index(service -> Set.copyOf(List.of(String.valueOf(service.id()), Labels.of(service.registeredId()))));
+    }
+
+    /** Returns the local instances of all services that have this id. Checks no permission. */
+    Future<List<LocalService>> withId(String id) {
+        return byId.apply(Labels.of(id));
+    }
+
+    /** @param service null to find an instance of any service, by its exact registered id or by {@code service/id} */
+    Future<Instance> local(Permit permit, @Nullable String service, String id) {
+        if (service == null) {
+            return withId(id)
+                    .map(found -> found.stream()
+                            .filter(one -> one.instance().registeredId().equals(id))
+                            .toList())
+                    .compose(found -> permit.requireAny(found, LocalViews::name))
+                    .compose(own ->
+                            own.isEmpty() && id.contains("/") ? qualified(permit, id) : Future.succeededFuture(own))
+                    .map(own -> ofAnyService(LocalViews.ownersOfId(own), id));
+        }
+        String missing = "this agent has no instance " + service + "/" + id + ": register it, or ask its agent";
+        return ofService(permit, Labels.of(service), id)
+                .map(own -> choose(own, id).orElseThrow(() -> new RejectedException(404, missing)));
+    }
+
+    private Future<List<LocalService>> qualified(Permit permit, String name) {
+        String[] parts = name.split("/", 2);
+        Predicate<LocalService> named =
+                one -> LocalViews.sharesIds(one) && LocalViews.name(one).equals(Labels.of(parts[0]));
+        return withId(parts[1])
+                .compose(all -> permit.requireAny(all.stream().filter(named).toList(), LocalViews::name));
+    }
+
+    /** Returns Consul's error for the id of a service or check. */
+    static RejectedException unknownId(String kind, String id) {
+        String advice = "Ensure that the " + kind + " ID is passed, not the " + kind + " name.";
+        return new RejectedException(404, "Unknown " + kind + " ID \"" + id + "\". " + advice);
+    }
+
+    private static Instance ofAnyService(List<LocalService> found, String id) {
+        if (found.isEmpty()) {
+            throw unknownId("service", id);
+        }
+        // A saved service can have an id that the configuration got later.
+        return single(found.stream().filter(one -> !one.configured()).map(LocalService::instance), id)
+                .orElse(found.get(0).instance());
+    }
+
+    /** Returns the label of an instance of any agent. The label of a local instance needs no store. */
+    Future<String> label(Permit permit, String service, String id) {
+        return ofService(permit, service, id)
+                .compose(own -> own.stream().anyMatch(one -> one.id().equals(id))
+                        ? Future.succeededFuture(id)
+                        : table.inspect(service)
+                                .map(found -> found.view().instances())
+                                .otherwise(own)
+                                .map(all -> choose(all, id)
+                                        .or(() -> choose(own, id))
+                                        .map(Instance::id)
+                                        .orElse(Labels.of(id))));
+    }
+
+    private Future<List<Instance>> ofService(Permit permit, String service, String id) {
+        return permit.require(List.of(service))
+                .compose(owner -> withId(id))
+                .map(found -> found.stream()
+                        .map(LocalService::instance)
+                        .filter(one -> one.service().equals(service))
+                        .toList());
+    }
+
+    /** A label counts before registered ids, which several agents can share. */
+    private static Optional<Instance> choose(List<Instance> instances, String id) {
+        return single(instances.stream().filter(one -> one.id().equalsIgnoreCase(id)), id)
+                .or(() -> single(
+                        instances.stream().filter(one -> one.registeredId().equalsIgnoreCase(id)), id));
+    }
+
+    private static Optional<Instance> single(Stream<Instance> matches, String id) {
+        List<Instance> found = matches.limit(MAX_CHOICES).toList();
+        if (found.size() > 1) {
+            List<String> choices = found.stream()
+                    .map(one -> one.registeredName() + "/" + one.id() + " at "
+                            + one.agent().id())
+                    .toList();
+            throw new RejectedException(409, "several instances have the id " + id + ": name one of " + choices);
+        }
+        return found.stream().findFirst();
+    }
+}

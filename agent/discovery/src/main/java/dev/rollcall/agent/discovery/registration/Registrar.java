@@ -1,0 +1,349 @@
+package dev.rollcall.agent.discovery.registration;
+
+import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.discovery.access.LocalViews;
+import dev.rollcall.agent.discovery.access.Permit;
+import dev.rollcall.agent.discovery.definition.ServiceSource;
+import dev.rollcall.common.text.Labels;
+import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.local.InstanceRequests;
+import dev.rollcall.registry.local.LocalNode;
+import dev.rollcall.registry.local.LocalService;
+import dev.rollcall.registry.local.LocalServices;
+import dev.rollcall.registry.local.NodeSettings;
+import dev.rollcall.registry.local.OverrideChange;
+import dev.rollcall.registry.local.Reconfiguration;
+import dev.rollcall.registry.local.RegistrationState;
+import dev.rollcall.registry.local.SiteGuard;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceOverride;
+import dev.rollcall.registry.model.InstanceOverride.Part;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.StatusWeights;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Registers and changes instances for all APIs. It fills in defaults, derives ids, checks permissions, waits until lookups show a
+ * change, and undoes a registration that is refused. Names and ids are labels or the registered ones. Thread-safe.
+ */
+public final class Registrar {
+    /** If the store is unavailable, the instance expires by TTL. */
+    private static final long STORE_WAIT_MS = 2_000;
+
+    private static final Duration MAX_OVERRIDE = Duration.ofDays(3_650);
+
+    private final LocalServices services;
+    private final InstanceRequests requests;
+    private final TableSync table;
+    private final InstanceFinder finder;
+    private final CheckRegistrar checks;
+    private final String agent;
+    private final String zone;
+
+    /** Where the id of a registration is unique. */
+    public enum IdScope {
+        /** Among the instances of its service, on all agents. */
+        SERVICE,
+        /** On this agent, among all services. The label of the instance derives from the name of the agent. */
+        AGENT
+    }
+
+    /** How long a requested drain lasts. */
+    public enum Drain {
+        NONE,
+        UNTIL_RESTART,
+        LASTING
+    }
+
+    /** Creates the registrar of the agent with this name and zone. */
+    public Registrar(Registry registry, InstanceRequests requests, String agent, String zone) {
+        this.services = registry.services();
+        this.requests = requests;
+        this.table = new TableSync(services, registry.table());
+        this.finder = new InstanceFinder(registry);
+        this.checks = new CheckRegistrar(services, finder, table);
+        this.agent = agent;
+        this.zone = zone;
+    }
+
+    SiteGuard site() {
+        return services.site();
+    }
+
+    InstanceFinder finder() {
+        return finder;
+    }
+
+    /** See {@link LocalServices#saveProblem}. */
+    public Optional<String> saveProblem() {
+        return services.saveProblem();
+    }
+
+    public CheckRegistrar checks() {
+        return checks;
+    }
+
+    /** Gives a definition without a zone that of its agent. One without an address follows the address of the host. */
+    public static ServiceDefinition withDefaults(ServiceDefinition given, String zone) {
+        boolean inherits = given.zone().isEmpty() && !zone.isEmpty();
+        return inherits ? given.toBuilder().zone(zone).build() : given;
+    }
+
+    /**
+     * Registers an instance of this agent, or changes it in place.
+     *
+     * @param keepChecks see {@link LocalServices#register} and {@link #merged}
+     * @return empty if another request has deregistered the instance meanwhile
+     */
+    public Future<Optional<Instance>> register(
+            Permit permit, ServiceDefinition given, IdScope scope, boolean keepChecks) {
+        Function<List<LocalService>, Future<Optional<Instance>>> register = same -> {
+            var definition = withDefaults(withId(keepChecks ? merged(given, same) : given, scope, same), zone);
+            List<LocalService> replaced = replacedBy(definition, same);
+            List<String> affected = replaced.stream().map(LocalViews::name).toList();
+            return permit.requireAffected(affected)
+                    .compose(owner -> write(permit, definition, keepChecks, replaced))
+                    .compose(written -> deregisterOthers(permit, definition).map(written));
+        };
+        return permit.register(
+                given.name(), () -> finder.withId(given.registeredId()).compose(register));
+    }
+
+    /** Keeps what a client cannot write back if it knows only weights by status: a finer weight, the TTL, named ports, and the default check. */
+    private static ServiceDefinition merged(ServiceDefinition given, List<LocalService> sameId) {
+        ServiceDefinition.Builder merged = given.toBuilder();
+        for (LocalService local : sameId) {
+            Instance earlier = local.instance();
+            if (LocalViews.sharesIds(local) && earlier.service().equals(given.name())) {
+                merged.ttl(Duration.ofSeconds(earlier.ttlSeconds()));
+                merged.portCheck(
+                        given.port() != 0 && !earlier.details().checks().isEmpty());
+                if (given.port() == earlier.port() && given.attributes().ports().isEmpty()) {
+                    merged.attributes(sent -> sent.withPorts(earlier.ports()));
+                }
+                if (StatusWeights.of(earlier.weight()).equals(given.attributes().weights())) {
+                    merged.weight(earlier.weight());
+                }
+            }
+        }
+        return merged.build();
+    }
+
+    /** An instance keeps its label, and so its traffic and its drain, if it is registered again in the other scope or by label. */
+    private ServiceDefinition withId(ServiceDefinition given, IdScope scope, List<LocalService> same) {
+        String id = given.registeredId();
+        String ofService = Labels.of(id);
+        String ofAgent = Labels.ofInstance(id, agent);
+        Optional<Instance> earlier = same.stream()
+                .map(LocalService::instance)
+                .filter(one -> one.service().equals(given.name()))
+                .filter(one -> one.id().equals(ofService) || one.id().equals(ofAgent))
+                .findFirst();
+        String label = earlier.map(Instance::id).orElse(scope == IdScope.AGENT ? ofAgent : ofService);
+        String registeredId = earlier.map(Instance::registeredId)
+                .filter(Predicate.not(id::equalsIgnoreCase))
+                .orElse(id);
+        String name = earlier.map(Instance::registeredName)
+                .filter(known -> given.attributes().name().isEmpty() && !known.equalsIgnoreCase(given.name()))
+                .orElse(given.attributes().name());
+        return given.toBuilder()
+                .id(label)
+                .attributes(all -> all.withNames(name, registeredId.equals(label) ? "" : registeredId))
+                .build();
+    }
+
+    private static IdScope scopeOf(ServiceDefinition definition) {
+        return Labels.of(definition.registeredId()).equals(definition.id()) ? IdScope.SERVICE : IdScope.AGENT;
+    }
+
+    private static List<LocalService> replacedBy(ServiceDefinition definition, List<LocalService> sameId) {
+        return sameId.stream()
+                .filter(other -> other.instance().registeredId().equalsIgnoreCase(definition.registeredId()))
+                .filter(other -> LocalViews.name(other).equals(definition.name())
+                        || (scopeOf(definition) == IdScope.AGENT && !LocalViews.sharesIds(other)))
+                .toList();
+    }
+
+    private Future<Optional<Instance>> write(
+            Permit permit, ServiceDefinition definition, boolean keepChecks, List<LocalService> replaced) {
+        replaced.forEach(Registrar::requireNotConfigured);
+        String name = definition.name();
+        String label = Objects.requireNonNull(definition.id());
+        boolean isNew = replaced.stream().map(LocalViews::name).noneMatch(name::equals);
+        return services.as(permit.user())
+                .register(definition, keepChecks)
+                .compose(saved -> table.awaitAccepted(name, label)
+                        .compose(accepted -> services.find(name, label))
+                        .map(found -> found.map(written -> requireOwned(written, definition)))
+                        .recover(refusal -> isNew
+                                ? remove(permit, name, label).transform(undone -> Future.failedFuture(refusal))
+                                : Future.failedFuture(refusal)));
+    }
+
+    private static void requireNotConfigured(LocalService service) {
+        if (service.configured()) {
+            throw new InvalidServiceException(
+                    "service ID \"" + service.instance().registeredId()
+                            + "\" is defined by the agent's flags or services file: change it there, or use another ID");
+        }
+    }
+
+    /** In the scope of an agent, only agents with one name conflict. The caller cannot correct that, so its instance waits. */
+    private static Instance requireOwned(LocalService written, ServiceDefinition definition) {
+        if (written.state() == RegistrationState.CONFLICT && scopeOf(definition) == IdScope.SERVICE) {
+            String taken = "another agent or an external service has the id " + definition.registeredId();
+            throw new RejectedException(409, taken + " in this service: deregister that instance, or use another id");
+        }
+        return written.instance();
+    }
+
+    /** Deregisters the instances that had the id of a registration. */
+    private Future<?> deregisterOthers(Permit permit, ServiceDefinition kept) {
+        return finder.withId(kept.registeredId())
+                .compose(same -> permit.requireAny(replacedBy(kept, same), LocalViews::name))
+                .compose(same -> Future.join(same.stream()
+                        .filter(other -> !other.configured())
+                        .map(LocalService::instance)
+                        .filter(other -> !kept.name().equals(other.service())
+                                || !other.id().equals(kept.id()))
+                        .map(other -> remove(permit, other.service(), other.id()))
+                        .toList()));
+    }
+
+    /** Replaces the settings of the node and the configured services, or fails and keeps both. */
+    public Future<Reconfiguration> reconfigure(NodeSettings before, ServiceSource.Configured next) {
+        LocalNode node = services.node();
+        return node.configure(next.node())
+                .compose(accepted -> services.reconfigure(next.services())
+                        .recover(cause -> node.configure(before).transform(undone -> Future.failedFuture(cause))))
+                .map(done -> {
+                    List<String> changed = new ArrayList<>(done.changed());
+                    if (!before.equals(next.node())) {
+                        changed.add("node");
+                    }
+                    return new Reconfiguration(done.added(), changed, done.removed());
+                });
+    }
+
+    /** Adds a connection of the process of an instance of this agent, see {@link LocalServices#connect}. */
+    public Future<Runnable> connect(Permit permit, String service, String id, Runnable disconnect) {
+        return finder.local(permit, service, id).compose(one -> services.connect(one.service(), one.id(), disconnect));
+    }
+
+    /** Deregisters an instance of this agent and returns it. If the service is null, the id alone names the instance. */
+    public Future<Instance> deregister(Permit permit, @Nullable String service, String id) {
+        return table.change(finder.local(permit, service, id), one -> remove(permit, one.service(), one.id()));
+    }
+
+    private Future<Void> remove(Permit permit, String service, String label) {
+        return services.as(permit.user())
+                .deregister(service, label)
+                .timeout(STORE_WAIT_MS, TimeUnit.MILLISECONDS)
+                .recover(failure ->
+                        failure instanceof TimeoutException ? Future.succeededFuture() : Future.failedFuture(failure));
+    }
+
+    /**
+     * Starts or ends the drain of this agent's instances, and returns all that the caller may change.
+     *
+     * @param service a label; null for all services
+     * @param wait whether to wait for the drain delay
+     */
+    public Future<List<LocalService>> drain(Permit permit, @Nullable String service, Drain drain, boolean wait) {
+        LocalServices requested = services.as(permit.user());
+        Function<@Nullable String, Future<Void>> change = name -> switch (drain) {
+            case NONE -> requested.undrain(name);
+            case UNTIL_RESTART -> requested.drainUntilRestart(name, wait);
+            case LASTING -> wait ? requested.drainAndWait(name) : requested.drain(name);
+        };
+        Future<Void> changed = service == null
+                ? services.list().compose(all -> drainAll(permit, all, change))
+                : permit.require(List.of(service)).compose(owner -> change.apply(service));
+        return changed.compose(done -> services.list()).compose(all -> permit.requireAny(all, LocalViews::name));
+    }
+
+    private static Future<Void> drainAll(
+            Permit permit, List<LocalService> all, Function<@Nullable String, Future<Void>> change) {
+        List<String> names = all.stream().map(LocalViews::name).distinct().toList();
+        return permit.requireAffected(names)
+                .compose(permitted -> permit.ownsAgent())
+                // Another team may have registered a service since the check.
+                .compose(owner -> owner
+                        ? change.apply(null)
+                        : Future.all(names.stream().map(change).toList()).mapEmpty());
+    }
+
+    /** Starts or ends the maintenance mode of an instance of this agent. */
+    public Future<Instance> setMaintenance(Permit permit, String id, boolean enable, String reason) {
+        return table.change(
+                finder.local(permit, null, id),
+                one -> services.as(permit.user()).setMaintenance(one.service(), one.id(), enable, reason));
+    }
+
+    /** Starts or ends the maintenance mode of this agent, which applies to all its services. */
+    public Future<Void> setAgentMaintenance(Permit permit, boolean enable, String reason) {
+        return permit.ownsAgent()
+                .compose(owner -> owner
+                        ? services.as(permit.user()).setAgentMaintenance(enable, reason)
+                        : maintainEach(permit, enable, reason))
+                .compose(ignored -> table.awaitAll());
+    }
+
+    /** The mode of the agent would also apply to services that other teams register later. */
+    private Future<Void> maintainEach(Permit permit, boolean enable, String reason) {
+        LocalServices requested = services.as(permit.user());
+        return services.isAgentInMaintenance()
+                .compose(agentMode -> services.list().compose(all -> {
+                    if (all.isEmpty() || (agentMode && !enable)) {
+                        throw permit.notOwnerOfAgent();
+                    }
+                    List<String> names = all.stream().map(LocalViews::name).toList();
+                    return permit.requireAffected(names)
+                            .compose(owner -> Future.join(all.stream()
+                                    .map(LocalService::instance)
+                                    .map(one -> requested.setTeamMaintenance(one.service(), one.id(), enable, reason))
+                                    .toList()))
+                            .mapEmpty();
+                }));
+    }
+
+    /** Returns the origin of a part of an override that a caller sets. */
+    public InstanceOverride.Origin origin(
+            Permit permit, Part part, String reason, Instant now, @Nullable Instant until) {
+        if (until != null && (!until.isAfter(now) || until.isAfter(now.plus(MAX_OVERRIDE)))) {
+            throw new InvalidServiceException(
+                    "the end " + until + " has to be in the next ten years; the time of this agent is " + now);
+        }
+        String shown = part == Part.DRAIN && reason.isBlank() ? LocalServices.DEFAULT_MAINTENANCE : reason;
+        return new InstanceOverride.Origin(shown, permit.userOrAgent(), agent, now, until);
+    }
+
+    /** Changes the override of an instance of any agent, and optionally waits for the drain delay of that agent. */
+    public Future<Instance> override(Permit permit, String name, String id, OverrideChange change, boolean wait) {
+        String service = Labels.of(name);
+        return finder.label(permit, service, id)
+                .compose(label -> wait
+                        ? requests.overrideAndWait(service, label, change, permit.writer(service))
+                        : requests.override(service, label, change, permit.writer(service)));
+    }
+
+    /** Returns the checks of an instance of any agent with their outputs, which only its owners may read. */
+    public Future<JsonArray> readChecks(Permit permit, String name, String id) {
+        String service = Labels.of(name);
+        return finder.label(permit, service, id)
+                .compose(label -> requests.checks(service, label, permit.writer(service)));
+    }
+}

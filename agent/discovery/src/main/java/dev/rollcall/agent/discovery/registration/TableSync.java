@@ -1,0 +1,78 @@
+package dev.rollcall.agent.discovery.registration;
+
+import dev.rollcall.registry.local.LocalService;
+import dev.rollcall.registry.local.LocalServices;
+import dev.rollcall.registry.local.RegistrationRefusedException;
+import dev.rollcall.registry.local.UnknownServiceException;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Subscription;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Waits until this agent's table shows a change of its own services, because clients expect to read what they
+ * have written.
+ */
+record TableSync(LocalServices services, EndpointTable table) {
+    /** The change itself does not depend on the store, which may be slow. */
+    private static final long MAX_WAIT_MS = 2_000;
+
+    /**
+     * Completes when lookups show the current state of a local instance, after two seconds, or at once if the store is
+     * unavailable. Never fails.
+     */
+    Future<Void> await(String service, String id) {
+        return awaitAccepted(service, id).otherwiseEmpty();
+    }
+
+    /** Changes an instance and waits like {@link #await}. Returns the instance as it was found. */
+    Future<Instance> change(Future<Instance> target, Function<Instance, Future<Void>> change) {
+        return target.compose(one -> change.apply(one)
+                .compose(done -> await(one.service(), one.id()))
+                .map(one));
+    }
+
+    /** Like {@link #await}, for all local instances. */
+    Future<Void> awaitAll() {
+        return services.list()
+                .compose(all -> Future.join(all.stream()
+                        .map(LocalService::instance)
+                        .map(service -> await(service.service(), service.id()))
+                        .toList()))
+                .mapEmpty();
+    }
+
+    /** Like {@link #await}, but fails with {@link RegistrationRefusedException}. */
+    Future<Void> awaitAccepted(String service, String id) {
+        if (table.isOutdated()) {
+            return Future.succeededFuture();
+        }
+        return services.awaitWritten(service, id, MAX_WAIT_MS)
+                .compose(revision -> table.awaitRevision(service, revision, MAX_WAIT_MS))
+                .recover(cause -> cause instanceof UnknownServiceException
+                        ? awaitGone(service, id)
+                        : cause instanceof RegistrationRefusedException
+                                ? Future.failedFuture(cause)
+                                : Future.succeededFuture());
+    }
+
+    /** The end of a lease has no revision that this agent knows. */
+    private Future<Void> awaitGone(String service, String id) {
+        if (!table.holds(service)) {
+            return Future.succeededFuture();
+        }
+        Promise<Void> gone = Promise.promise();
+        Subscription subscription = table.observe(service, (view, reset) -> {
+            if (view.instances().stream().noneMatch(instance -> instance.id().equals(id))) {
+                gone.tryComplete();
+            }
+        });
+        return gone.future()
+                .timeout(MAX_WAIT_MS, TimeUnit.MILLISECONDS)
+                .otherwiseEmpty()
+                .onComplete(ended -> subscription.close());
+    }
+}

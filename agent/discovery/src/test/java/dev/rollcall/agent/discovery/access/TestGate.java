@@ -1,0 +1,18 @@
+package dev.rollcall.agent.discovery.access;
+
+import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.agent.call.Backend;
+import io.vertx.core.Vertx;
+
+/** The gate of an agent without a user, with the default flags. */
+public final class TestGate {
+    private TestGate() {}
+
+    public static Gate of(Vertx vertx, Backend store) {
+        return new Gate(
+                vertx,
+                AccessPolicy.DEFAULT,
+                new AgentUsers(new AuthenticationState(false), "agent", store, null, store),
+                new Metrics());
+    }
+}

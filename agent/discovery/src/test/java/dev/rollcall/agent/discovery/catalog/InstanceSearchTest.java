@@ -1,0 +1,29 @@
+package dev.rollcall.agent.discovery.catalog;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.table.ServiceView;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class InstanceSearchTest {
+    @Test
+    void recordsThatClaimAnAgentDoNotHideItsOtherServices() {
+        List<Instance> claims = IntStream.range(0, 2_000)
+                .mapToObj(i -> Records.instance("shop", "i" + i, Status.PASSING))
+                .toList();
+        Instance web = Records.instance("web", "w", Status.PASSING);
+        InstanceSearch search =
+                new InstanceSearch(InstanceSearch.By.AGENT, web.agent().id());
+        List<Instance> found = search.new Matches()
+                .add(List.of(ServiceView.of("shop", 1, claims), ServiceView.of("web", 1, List.of(web))))
+                .found;
+        assertTrue(found.contains(web));
+        assertEquals(InstanceSearch.MAX_INSTANCES, found.size());
+    }
+}

@@ -1,7 +1,0 @@
-/** The web page. */
-@NullMarked
-@API(status = API.Status.INTERNAL)
-package dev.rollcall.agent.page;
-
-import org.apiguardian.api.API;
-import org.jspecify.annotations.NullMarked;

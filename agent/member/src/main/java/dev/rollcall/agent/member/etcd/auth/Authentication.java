@@ -1,0 +1,95 @@
+package dev.rollcall.agent.member.etcd.auth;
+
+import dev.rollcall.agent.base.store.TokenFormats;
+import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.member.api.MemberRuntime;
+import dev.rollcall.agent.member.etcd.common.Access;
+import dev.rollcall.agent.member.etcd.common.EtcdLimits;
+import dev.rollcall.agent.member.etcd.common.MemberComponents;
+import dev.rollcall.agent.member.etcd.common.ReadWorkers;
+import dev.rollcall.agent.member.etcd.common.SharedComponents;
+import dev.rollcall.common.platform.Platform;
+import dev.rollcall.storage.api.AccessToken;
+import dev.rollcall.storage.auth.AuthTable;
+import dev.rollcall.storage.auth.Principal;
+import org.jspecify.annotations.Nullable;
+
+/** Authentication of the clients of a member. */
+public final class Authentication {
+    /** Limit of running and queued password checks; more are refused. */
+    static final int PASSWORD_CHECKS_MAX = 1_000;
+
+    private final MemberComponents parts;
+    private final ReadWorkers workers;
+    private final Passwords passwords;
+    private final SimpleTokens simpleTokens;
+    private final Tokens tokens;
+    private final Access access;
+
+    /**
+     * @param options settings of the operator
+     * @param changed called on the apply thread when users, roles or permissions have changed
+     */
+    public Authentication(
+            MemberRuntime runtime,
+            MemberComponents parts,
+            MemberConfig.Auth options,
+            EtcdLimits limits,
+            Runnable changed) {
+        this.parts = parts;
+        AuthTable table = parts.store().auth();
+        int threads = Math.max(1, Platform.CURRENT.processors() / 2);
+        this.workers =
+                new ReadWorkers(runtime, "passwords", threads, PASSWORD_CHECKS_MAX, limits.requestTimeoutMs(), 0);
+        this.passwords = new Passwords(workers, options.bcryptCost());
+        this.simpleTokens = new SimpleTokens(options.tokenTtl(), runtime::nanoTime, parts, limits, changed);
+        MemberConfig.Jwt jwt = options.jwt();
+        this.tokens = jwt == null
+                ? simpleTokens
+                : new JwtTokens(jwt, () -> table.state().revision());
+        this.access = new Access(parts.store(), this::verify);
+        table.listen(simpleTokens);
+    }
+
+    private @Nullable Principal verify(String token) {
+        if (TokenFormats.idOf(token) == null) {
+            return tokens.verify(token);
+        }
+        AccessToken stored = LongLivedTokens.find(access.state(), token);
+        return stored == null ? null : Principal.of(stored.getUser());
+    }
+
+    /** Checks the permissions of clients. */
+    public Access access() {
+        return access;
+    }
+
+    /** The Auth service. */
+    public AuthService service(SharedComponents shared) {
+        return new AuthService(shared, passwords, tokens);
+    }
+
+    /** Whether this member has not applied the login of the caller yet, and must catch up before it serves the call. */
+    public boolean isBehind(CallContext context) {
+        String token = Access.verifiedToken(context);
+        String id = TokenFormats.idOf(token);
+        if (id != null) {
+            // It may be new. Without a leader it is refused at once.
+            return parts.info().soft().leader() != 0
+                    && access.state().enabled()
+                    && !access.state().tokens().containsKey(id);
+        }
+        return token != null && tokens.requiredIndex(token) > parts.info().appliedIndex();
+    }
+
+    /** Number of valid tokens, expired ones included until the next login. */
+    public int tokens() {
+        return simpleTokens.size();
+    }
+
+    /** Number of running and queued password checks. */
+    public int pendingPasswords() {
+        return workers.pending();
+    }
+}

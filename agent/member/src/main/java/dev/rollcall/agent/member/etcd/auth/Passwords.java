@@ -1,0 +1,66 @@
+package dev.rollcall.agent.member.etcd.auth;
+
+import dev.rollcall.agent.member.etcd.common.ReadWorkers;
+import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.EtcdException;
+import io.vertx.core.Future;
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import org.bouncycastle.crypto.generators.OpenBSDBCrypt;
+
+/** Hashes and verifies passwords with bcrypt, on threads of its own because that takes long on purpose. */
+final class Passwords {
+    /** bcrypt ignores further bytes. Go's implementation refuses to hash them. */
+    private static final int PASSWORD_BYTES_MAX = 72;
+
+    private static final int SALT_BYTES = 16;
+
+    private final ReadWorkers workers;
+    private final int cost;
+    /** Hash that no password matches, so that an unknown user takes as long as a wrong password. */
+    private final String unknownUser;
+
+    private final SecureRandom random = new SecureRandom();
+
+    /** @param cost bcrypt's cost: the logarithm of the number of rounds */
+    Passwords(ReadWorkers workers, int cost) {
+        this.workers = workers;
+        this.cost = cost;
+        this.unknownUser = (cost < 10 ? "$2a$0" : "$2a$") + cost + "$" + ".".repeat(53);
+    }
+
+    /**
+     * Hashes a new password.
+     *
+     * @throws EtcdException if it is too long
+     */
+    Future<String> hash(String password) {
+        byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
+        if (bytes.length > PASSWORD_BYTES_MAX) {
+            throw new EtcdException(GrpcStatus.UNKNOWN, "bcrypt: password length exceeds 72 bytes");
+        }
+        byte[] salt = new byte[SALT_BYTES];
+        random.nextBytes(salt);
+        return workers.run(memory -> OpenBSDBCrypt.generate("2a", bytes, salt, cost));
+    }
+
+    /** Whether the password has this hash. */
+    Future<Boolean> matches(String password, String hash) {
+        byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
+        return workers.run(memory -> matches(hash, bytes));
+    }
+
+    /** A user can have a hash that is none, and then no password. */
+    private static boolean matches(String hash, byte[] password) {
+        try {
+            return OpenBSDBCrypt.checkPassword(hash, password);
+        } catch (RuntimeException e) {
+            return false;
+        }
+    }
+
+    /** Takes as long as {@link #matches}, for a user that does not exist. */
+    Future<Boolean> matchesNothing(String password) {
+        return matches(password, unknownUser).map(ignored -> false);
+    }
+}

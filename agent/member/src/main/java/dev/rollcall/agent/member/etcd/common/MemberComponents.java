@@ -1,0 +1,34 @@
+package dev.rollcall.agent.member.etcd.common;
+
+import dev.rollcall.agent.member.api.LeaderMover;
+import dev.rollcall.agent.member.api.LeaseClock;
+import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.member.api.Proposer;
+import dev.rollcall.agent.member.api.ReadIndex;
+import dev.rollcall.agent.member.api.RequestTimes;
+import dev.rollcall.agent.member.api.RevisionNotifier;
+import dev.rollcall.agent.member.api.StateSnapshots;
+
+/**
+ * Components of a member that the etcd services use.
+ *
+ * @param store read access to the replicated state
+ * @param proposer proposes changes
+ * @param readIndex makes reads linearizable
+ * @param leaseClock renews leases and reads their remaining time
+ * @param committedLog notifies of new revisions
+ * @param leaderMover transfers leadership
+ * @param copies snapshots and defragmentation
+ * @param info state of the member
+ * @param requestTimes receives durations of requests
+ */
+public record MemberComponents(
+        StoreViews store,
+        Proposer proposer,
+        ReadIndex readIndex,
+        LeaseClock leaseClock,
+        RevisionNotifier committedLog,
+        LeaderMover leaderMover,
+        StateSnapshots copies,
+        MemberInfo info,
+        RequestTimes requestTimes) {}

@@ -1,0 +1,38 @@
+package dev.rollcall.agent.member.etcd.common;
+
+import com.google.protobuf.MessageLite;
+import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.member.api.MemberRuntime;
+import io.vertx.core.Future;
+
+/** Components that the etcd services of one member share. */
+public record SharedComponents(
+        MemberRuntime runtime,
+        MemberComponents member,
+        EtcdLimits limits,
+        ResponseHeaders headers,
+        Access access,
+        Writes writes,
+        Quota quota,
+        ReadWorkers workers,
+        LargeResponses responses,
+        OpenStreams openStreams) {
+    public StoreViews store() {
+        return member.store();
+    }
+
+    /** Encodes a response with a header for the current revision. */
+    public byte[] response(MessageLite body) {
+        return headers.response(store().kv().revision(), body);
+    }
+
+    /** Time limit of a call in milliseconds. */
+    public long timeoutMs(CallContext context) {
+        return limits.timeoutMs(context.timeoutMs());
+    }
+
+    /** Completes when a read of the local store is linearizable. Fails after the time limit of the call. */
+    public Future<Void> awaitReadIndex(CallContext context) {
+        return member.readIndex().await(timeoutMs(context));
+    }
+}

@@ -1,0 +1,123 @@
+package dev.rollcall.agent.member.etcd.lease;
+
+import dev.rollcall.agent.base.Failures;
+import dev.rollcall.agent.base.Requests;
+import dev.rollcall.agent.base.store.StoreIds;
+import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.member.api.LeaseClock;
+import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.member.etcd.common.OpenStreams;
+import dev.rollcall.agent.member.etcd.common.ResponseHeaders;
+import dev.rollcall.agent.member.etcd.common.ServedStream;
+import dev.rollcall.agent.member.etcd.common.SharedComponents;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.LeaseKeepAliveRequest;
+import dev.rollcall.storage.api.LeaseKeepAliveResponse;
+import dev.rollcall.storage.api.ResponseHeader;
+import io.vertx.core.Future;
+import java.util.ArrayDeque;
+
+/**
+ * One LeaseKeepAlive call. Renewals start when they arrive, and responses are sent in the same order. An unknown lease
+ * has TTL 0. If the outcome of a renewal is unknown, the stream ends, so that the client retries.
+ */
+public final class KeepAliveStream extends ServedStream {
+    /** Estimated memory of a pending renewal, from the layout of its objects. */
+    private static final int RENEWAL_BYTES = 200;
+    /** After this pause, a renewal comes from a timer, and not from a client that has waited for the previous one. */
+    private static final long PAUSE_NANOS = 500_000_000;
+
+    /**
+     * A pending renewal. Its header is created before the renewal starts, so that its revision is never too high.
+     *
+     * @param identifiedFrom the response has the id of the store if this index is applied by then
+     * @param ttl completes on the event loop of the stream
+     */
+    private record Renewal(ResponseHeader header, long leaseId, long identifiedFrom, Future<Long> ttl) {}
+
+    private final SharedComponents shared;
+    private final CallContext context;
+    private final LeaseClock clock;
+    private final MemberInfo info;
+    private final OpenStreams openStreams;
+    private ArrayDeque<Renewal> pending = new ArrayDeque<>(1);
+    private long activeNanos;
+    private boolean halfClosed;
+
+    public KeepAliveStream(SharedComponents shared, CallContext context, StreamSink sink) {
+        super(sink);
+        this.shared = shared;
+        this.context = context;
+        this.activeNanos = shared.runtime().nanoTime();
+        this.clock = shared.member().leaseClock();
+        this.info = shared.member().info();
+        this.openStreams = shared.openStreams();
+        openStreams.keepAliveStreams.increment();
+    }
+
+    @Override
+    protected void receive(byte[] message) {
+        LeaseKeepAliveRequest request = Requests.parse(LeaseKeepAliveRequest.parser(), message);
+        long id = request.getID();
+        shared.access().check(context, user -> user.checkLeaseRenewal(id));
+        if (pending.size() >= shared.limits().pendingResponses() || !openStreams.reserve(RENEWAL_BYTES)) {
+            throw EtcdError.TOO_MANY_REQUESTS.exception();
+        }
+        ResponseHeader header = shared.headers().at(shared.store().kv().revision());
+        long identifiedFrom = StoreIds.isAsked(request) ? info.commitIndex() : Long.MAX_VALUE;
+        boolean periodic = shared.runtime().nanoTime() - activeNanos >= PAUSE_NANOS;
+        Future<Long> ttl = periodic ? clock.renewPeriodic(id) : clock.renew(id);
+        pending.add(new Renewal(header, id, identifiedFrom, ttl));
+        ttl.onComplete(done -> {
+            activeNanos = shared.runtime().nanoTime();
+            sendResponses();
+        });
+    }
+
+    private void sendResponses() {
+        while (!ended() && !pending.isEmpty()) {
+            Renewal renewal = pending.element();
+            Future<Long> ttl = renewal.ttl;
+            if (!ttl.isComplete()) {
+                return;
+            }
+            if (ttl.failed()) {
+                end(Failures.asEtcd(ttl.cause()));
+                return;
+            }
+            if (!sink.writable()) {
+                whenWritable(this::sendResponses);
+                return;
+            }
+            pending.remove();
+            if (pending.isEmpty()) {
+                pending = new ArrayDeque<>(1); // a deque keeps the capacity of its largest burst
+            }
+            openStreams.release(RENEWAL_BYTES);
+            LeaseKeepAliveResponse body = LeaseKeepAliveResponse.newBuilder()
+                    .setID(renewal.leaseId)
+                    .setTTL(ttl.result())
+                    .build();
+            boolean identified = info.appliedIndex() >= renewal.identifiedFrom;
+            sink.send(ResponseHeaders.response(
+                    identified ? StoreIds.with(renewal.header, info.storeId()) : renewal.header, body));
+        }
+        if (halfClosed) {
+            end(null);
+        }
+    }
+
+    @Override
+    public void halfClose() {
+        halfClosed = true;
+        sendResponses();
+    }
+
+    @Override
+    protected void release() {
+        openStreams.keepAliveStreams.decrement();
+        openStreams.release((long) pending.size() * RENEWAL_BYTES);
+        pending.clear();
+    }
+}

@@ -1,0 +1,631 @@
+package dev.rollcall.common.store;
+
+import dev.rollcall.common.store.Fingerprint.Expectation;
+import dev.rollcall.common.store.KeySource.Sample;
+import dev.rollcall.net.Backoff;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows keys of the store: lists them, watches them, resumes the watch after a failure, and lists them again if the
+ * missed changes are not available. It keeps no values; they belong to its listener. Confined to its loop.
+ *
+ * <p>A restored store can have any revision and the same cluster id, so no watch is trusted without a comparison. When a
+ * watch is open, the mirror reads its last revision again, and compares the store's id and a {@link Fingerprint}. Changes
+ * wait for the result. A long backlog cannot wait, so the mirror also compares one key before it resumes a watch.
+ *
+ * @param <C> a change of a key
+ */
+public final class KeyMirror<C> {
+    static final long FIRST_BACKOFF_MS = 50;
+    static final long MAX_BACKOFF_MS = 3_000;
+
+    private static final long CALL_TIMEOUT_MS = 10_000;
+    private static final long STABLE_WATCH_MS = 10_000;
+    private static final long RELIST_INTERVAL_MS = 60_000;
+    private static final long PROBE_INTERVAL_MS = 5_000;
+    /** Delay of the next probe while the watch is behind. Also how late a probe may be before the watch is doubted. */
+    private static final long RECHECK_MS = 1_000;
+
+    /** Time between two searches for missed changes, for each key of the range: the store visits 50 keys a second. */
+    private static final long AUDIT_MS_PER_KEY = 20;
+
+    /** No store is stopped, restored and started within this time between a read and its watch. */
+    private static final long MIN_RESTORE_MS = 2_000;
+
+    private static final int COMPARED_KEYS = 128;
+    private static final int COMPARED_KEYS_OF_PART = 4;
+    /** Limit of the changes that wait for the comparison. */
+    private static final int MAX_HELD_BYTES = 256 << 10;
+    /** Memory of a change beside its key and value. */
+    private static final int CHANGE_BYTES = 128;
+
+    private enum Mode {
+        RANGE,
+        PART,
+        KEYS,
+        AUDITED_KEYS,
+        CHANGES
+    }
+
+    /** Receives what happens, on the loop. */
+    public interface Listener<C> {
+        /** Receives all changes up to and including {@code revision}. */
+        void changed(long revision, List<C> changes);
+
+        /** Changes are missing. A new list follows; a mirror {@link #ofChanges} is closed instead. */
+        default void lost(String reason) {}
+
+        /** A read or the watch has failed. The mirror tries again unless it is closed. */
+        default void failed(Throwable cause) {}
+
+        /**
+         * A watch is open, and the store has passed the comparison.
+         *
+         * @param identified whether the id of the store proves that its history is the same as before
+         */
+        default void watching(boolean identified) {}
+
+        /** A list or a probe has confirmed the content, so {@link #ageMs} has decreased. */
+        default void confirmed() {}
+    }
+
+    /** Receives one list, on the loop. It is dropped without a call if the list fails. */
+    public interface Load<C> {
+        void add(List<C> page);
+
+        /** The list is complete and replaces the content. */
+        void complete(long revision);
+    }
+
+    private record Collected<C>(List<C> all, BiConsumer<Long, List<C>> receiver) implements Load<C> {
+        @Override
+        public void add(List<C> page) {
+            all.addAll(page);
+        }
+
+        @Override
+        public void complete(long revision) {
+            receiver.accept(revision, all);
+        }
+    }
+
+    /** The content is confirmed as of {@code askedNanos} once the watch has delivered this revision. */
+    private record Awaited(long revision, long askedNanos) {}
+
+    private final Mode mode;
+    private final EventLoop loop;
+    private final KeySource<C> source;
+    private final Listener<C> listener;
+    private final @Nullable Supplier<Load<C>> loads;
+    private final Backoff backoff;
+    private final Queue<Runnable> held = new ArrayDeque<>();
+    private long heldBytes;
+    private Fingerprint fingerprint = new Fingerprint(0, Long.MAX_VALUE);
+    private KeySource.@Nullable Watch watch;
+    private @Nullable Awaited awaited;
+    private @Nullable RetryQueue retries;
+    /** Increased to ignore all pending results, events and timers. */
+    private long attempt;
+
+    private long timer = -1;
+    /** Store revision of the content; 0 before the first list. */
+    private long revision;
+    /** A later revision with the same content, from which a watch can resume if the store has compacted the other. */
+    private long auditedRevision;
+
+    private long storeId;
+    private long openedNanos;
+    /** When the watch last delivered changes, or was known to have none to deliver. */
+    private long progressNanos;
+
+    private long auditNanos;
+    private boolean verified;
+    /** Whether a probe of a mirror {@link #ofPart} is due or running. */
+    private boolean probing;
+    /**
+     * Whether a mirror {@link #ofPart} lists again when its watch has caught up. Two histories of a quiet range may differ only
+     * in which keys were deleted, which nothing but the id of the store or a list shows.
+     */
+    private boolean unproven;
+
+    private boolean closed;
+    private volatile long currentNanos;
+    private volatile @Nullable Throwable failure;
+
+    private KeyMirror(
+            Mode mode, EventLoop loop, KeySource<C> source, Listener<C> listener, @Nullable Supplier<Load<C>> loads) {
+        this.mode = mode;
+        this.loop = loop;
+        this.source = source;
+        this.listener = listener;
+        this.loads = loads;
+        this.backoff = new Backoff(FIRST_BACKOFF_MS, MAX_BACKOFF_MS, loop.random());
+        this.currentNanos = loop.nanoTime();
+    }
+
+    /** Creates a mirror of any number of keys. It probes the store every few seconds to know its {@link #ageMs}. */
+    public static <C> KeyMirror<C> ofRange(
+            EventLoop loop, KeySource<C> source, Listener<C> listener, Supplier<Load<C>> loads) {
+        return new KeyMirror<>(Mode.RANGE, loop, source, listener, loads);
+    }
+
+    /**
+     * Creates a mirror of one of many ranges that share a watch stream. Probes of all would cost too much, so its owner has
+     * one of them {@link #audit} the store in turn, and tells the others with {@link #extend}.
+     */
+    public static <C> KeyMirror<C> ofPart(
+            EventLoop loop, KeySource<C> source, Listener<C> listener, Supplier<Load<C>> loads) {
+        return new KeyMirror<>(Mode.PART, loop, source, listener, loads);
+    }
+
+    /**
+     * Creates a mirror of a few keys. A list costs as little as a probe, so it lists after each failure and each minute.
+     *
+     * @param lists receives the revision and the existing keys of each list
+     */
+    public static <C> KeyMirror<C> ofKeys(
+            EventLoop loop, KeySource<C> source, Listener<C> listener, BiConsumer<Long, List<C>> lists) {
+        return new KeyMirror<>(Mode.KEYS, loop, source, listener, () -> new Collected<>(new ArrayList<>(), lists));
+    }
+
+    /**
+     * Creates a mirror like {@link #ofKeys} that causes no calls while its watch is open. Its owner has to notice missed
+     * changes, and to {@link #start} it again.
+     */
+    public static <C> KeyMirror<C> ofAuditedKeys(
+            EventLoop loop, KeySource<C> source, Listener<C> listener, BiConsumer<Long, List<C>> lists) {
+        return new KeyMirror<>(
+                Mode.AUDITED_KEYS, loop, source, listener, () -> new Collected<>(new ArrayList<>(), lists));
+    }
+
+    /**
+     * Creates a mirror that never lists, and causes no calls while its watch is open.
+     *
+     * @param afterRevision revision after which changes are delivered; 0 for changes from now on
+     */
+    public static <C> KeyMirror<C> ofChanges(
+            EventLoop loop, KeySource<C> source, Listener<C> listener, long afterRevision) {
+        KeyMirror<C> mirror = new KeyMirror<>(Mode.CHANGES, loop, source, listener, null);
+        mirror.revision = afterRevision;
+        mirror.fingerprint = new Fingerprint(1, afterRevision + 1);
+        return mirror;
+    }
+
+    /** Makes the mirror wait for its turn after a failure. Returns this mirror. */
+    public KeyMirror<C> retryingIn(RetryQueue queue) {
+        retries = queue;
+        return this;
+    }
+
+    /** Starts the mirror. If it is running, it lists the keys again at once. */
+    public void start() {
+        leaveQueue();
+        restart();
+    }
+
+    private void leaveQueue() {
+        if (retries != null) {
+            retries.leave(this);
+        }
+    }
+
+    private void restart() {
+        if (closed) {
+            return;
+        }
+        abandon();
+        if (loads == null) {
+            watch(false);
+        } else {
+            revision = 0;
+            list(loads.get());
+        }
+    }
+
+    /** Starts a mirror {@link #ofAuditedKeys} without a list, because its owner knows the keys as of this revision. */
+    public void startAfter(long known) {
+        revision = known;
+        watch(true);
+    }
+
+    /** Searches for missed changes in a mirror {@link #ofPart}. Returns false if it has no watch, or is searching already. */
+    public boolean audit() {
+        if (!verified || probing) {
+            return false;
+        }
+        probing = true;
+        probe();
+        return true;
+    }
+
+    /** The store has responded to a request of this time, on the connection that has the watch of this mirror {@link #ofPart}. */
+    public void extend(long askedNanos) {
+        if (TimeUnit.NANOSECONDS.toMillis(askedNanos - currentNanos) > PROBE_INTERVAL_MS + RECHECK_MS) {
+            audit();
+        } else if (verified && !probing && askedNanos - currentNanos > 0) {
+            currentNanos = askedNanos;
+        }
+    }
+
+    /** Takes the id of the store, which a list does not tell, from a mirror on the same watch stream that has just audited it. */
+    public void identifyLike(KeyMirror<C> audited) {
+        if (verified && storeId == 0) {
+            storeId = audited.storeId;
+        }
+    }
+
+    /** Lists the keys again, unless a list is being read or is due anyway. */
+    public void relist() {
+        if (revision != 0) {
+            start();
+        }
+    }
+
+    public void close() {
+        closed = true;
+        leaveQueue();
+        abandon();
+    }
+
+    /**
+     * Returns the milliseconds since the content was last known to be current. It counts from the request that showed it,
+     * because a response or an event can be arbitrarily old when a paused process reads it. Thread-safe.
+     */
+    public long ageMs() {
+        return elapsedMs(currentNanos);
+    }
+
+    /** Returns the time from which {@link #ageMs} counts. Thread-safe. */
+    public long currentNanos() {
+        return currentNanos;
+    }
+
+    /** Returns why the store cannot be followed; null if it can, or if only a watch has ended. Thread-safe. */
+    public @Nullable Throwable failure() {
+        return failure;
+    }
+
+    private void list(Load<C> load) {
+        long askedNanos = loop.nanoTime();
+        long listing = attempt;
+        Fingerprint listed = new Fingerprint(mode == Mode.PART ? COMPARED_KEYS_OF_PART : COMPARED_KEYS, 1);
+        // A list has no time limit, but each page has.
+        schedule(CALL_TIMEOUT_MS, this::listTimedOut);
+        CompletionStage<Long> complete = source.list(page -> inAttempt(listing, () -> {
+            schedule(CALL_TIMEOUT_MS, this::listTimedOut);
+            page.forEach(pair -> listed.listed(source.version(pair)));
+            load.add(page);
+        }));
+        var unused = complete.whenComplete((at, cause) -> inAttempt(listing, () -> {
+            if (cause != null) {
+                retry(cause);
+                return;
+            }
+            fingerprint = listed;
+            revision = at;
+            auditedRevision = 0;
+            storeId = 0;
+            unproven = false;
+            watch(mode == Mode.PART || mode == Mode.AUDITED_KEYS);
+            load.complete(at);
+            failure = null;
+            confirm(askedNanos);
+        }));
+    }
+
+    private void listTimedOut() {
+        retry(new TimeoutException("no response within " + CALL_TIMEOUT_MS + " ms"));
+    }
+
+    private void resume() {
+        if (mode == Mode.KEYS || mode == Mode.AUDITED_KEYS || revision == 0) {
+            restart();
+        } else if (mode == Mode.PART) {
+            resumeIfUnchanged();
+        } else {
+            resumeWithChanges();
+        }
+    }
+
+    /** Most small ranges have not changed during an outage. One call shows that, and that they are current. */
+    private void resumeIfUnchanged() {
+        long askedNanos = loop.nanoTime();
+        Expectation expected = fingerprint.ofCurrentRange();
+        await(source.sample(expected.query()), sample -> {
+            unproven |= (storeId == 0 || sample.storeId() == 0) && fingerprint.keys() > 0;
+            if (isReplaced(sample, revision)) {
+                replaced();
+            } else if (sample.keys() == Sample.UNKNOWN || fingerprint.isBlind() || !expected.isMetBy(sample)) {
+                resumeWithChanges();
+            } else if (unproven) {
+                restart();
+            } else {
+                revision = sample.revision();
+                storeId = sample.storeId();
+                failure = null;
+                watch(true);
+                confirm(askedNanos);
+            }
+        });
+    }
+
+    private void resumeWithChanges() {
+        revision = Math.max(revision, auditedRevision);
+        verify(fingerprint.ofLastKey(revision), sample -> {
+            failure = null;
+            boolean identified = storeId != 0 && storeId == sample.storeId();
+            if (isRange() && (sample.keys() == Sample.UNKNOWN || (fingerprint.isBlind() && !identified))) {
+                restart();
+            } else {
+                watch(false);
+            }
+        });
+    }
+
+    private boolean isRange() {
+        return mode == Mode.RANGE || mode == Mode.PART;
+    }
+
+    /** @param audited whether the content was just read, and later audits make up for the comparison */
+    private void watch(boolean audited) {
+        abandon();
+        long watching = attempt;
+        Expectation expected = isRange() ? fingerprint.ofRange(revision) : fingerprint.ofLastKey(revision);
+        KeySource.Watch opened = source.watch(revision == 0 ? 0 : revision + 1, new KeySource.Handler<>() {
+            @Override
+            public void changes(long through, List<C> changes) {
+                inAttempt(watching, () -> receive(through, changes));
+            }
+
+            @Override
+            public void closed(Throwable cause) {
+                inAttempt(watching, () -> {
+                    // A store that accepts a watch and closes it soon after has not recovered.
+                    if (verified && elapsedMs(openedNanos) > STABLE_WATCH_MS) {
+                        backoff.reset();
+                    }
+                    failed(cause, !verified);
+                });
+            }
+        });
+        watch = opened;
+        await(opened.opened(), none -> {
+            if (audited && (mode != Mode.PART || ageMs() < MIN_RESTORE_MS)) {
+                opened(storeId);
+            } else {
+                probing = mode == Mode.PART;
+                verify(expected, sample -> opened(sample.storeId()));
+            }
+        });
+    }
+
+    private void opened(long sampledId) {
+        boolean identified = storeId != 0 && storeId == sampledId;
+        storeId = sampledId;
+        verified = true;
+        if (retries != null) {
+            retries.succeeded(this);
+        }
+        failure = null;
+        openedNanos = loop.nanoTime();
+        progressNanos = openedNanos;
+        auditNanos = openedNanos;
+        if (mode == Mode.RANGE) {
+            scheduleProbe(currentNanos);
+        } else if (probing) {
+            schedule(1, this::probe);
+        } else if (mode == Mode.KEYS) {
+            schedule(RELIST_INTERVAL_MS, this::start);
+        }
+        long watching = attempt;
+        release();
+        ifCurrent(watching, () -> listener.watching(identified));
+    }
+
+    private void receive(long through, List<C> changes) {
+        held.add(() -> apply(through, changes));
+        if (!verified) {
+            changes.forEach(
+                    change -> heldBytes += CHANGE_BYTES + source.version(change).bytes());
+        }
+        if (verified || heldBytes > MAX_HELD_BYTES) {
+            release();
+        }
+    }
+
+    /** The listener may close or restart the mirror, which drops the remaining changes. */
+    private void release() {
+        while (!held.isEmpty()) {
+            held.remove().run();
+        }
+    }
+
+    private void apply(long through, List<C> changes) {
+        changes.forEach(change -> fingerprint.changed(source.version(change)));
+        revision = Math.max(revision, through);
+        auditedRevision = 0;
+        progressNanos = loop.nanoTime();
+        if (verified && !changes.isEmpty()) {
+            backoff.reset();
+        }
+        Awaited pending = awaited;
+        listener.changed(through, changes);
+        if (pending != null && through >= pending.revision() && !closed) {
+            confirm(pending.askedNanos());
+        }
+    }
+
+    /** Continues only if the store has the history that the content comes from. */
+    private void verify(Expectation expected, Consumer<Sample> next) {
+        await(source.sample(expected.query()), sample -> {
+            if (isReplaced(sample, expected.query().revision()) || !expected.isMetBy(sample)) {
+                replaced();
+            } else {
+                next.accept(sample);
+            }
+        });
+    }
+
+    private boolean isReplaced(Sample sample, long reached) {
+        return sample.revision() < reached || (storeId != 0 && sample.storeId() != 0 && sample.storeId() != storeId);
+    }
+
+    private void replaced() {
+        endWatch(KeySource.Watch::abort);
+        retry(new HistoryLostException("the store has another history, for example after a restore"));
+    }
+
+    private void scheduleProbe(long confirmedNanos) {
+        schedule(Math.max(1, PROBE_INTERVAL_MS - elapsedMs(confirmedNanos)), this::probe);
+    }
+
+    /**
+     * Asks whether the content is current. Usually it is enough that the store responds while the watch is open. An audit
+     * also searches for changes that the watch has not delivered: after a new watch, after a pause of this process, and as
+     * often as the size of the range permits.
+     */
+    private void probe() {
+        long askedNanos = loop.nanoTime();
+        long reached = revision;
+        boolean audit = probing || askedNanos - auditNanos >= 0 || ageMs() > PROBE_INTERVAL_MS + RECHECK_MS;
+        Expectation expected = audit ? fingerprint.ofCurrentRange() : Fingerprint.ofNoKey(0);
+        await(source.sample(expected.query()), sample -> {
+            boolean met = expected.isMetBy(sample);
+            if (isReplaced(sample, reached) || (!met && sample.revision() == reached)) {
+                replaced();
+            } else if (!met && revision < sample.revision()) {
+                behind(new Awaited(sample.revision(), askedNanos));
+            } else if (unproven) {
+                restart();
+            } else {
+                if (audit) {
+                    auditNanos = askedNanos + TimeUnit.MILLISECONDS.toNanos(fingerprint.keys() * AUDIT_MS_PER_KEY);
+                    auditedRevision = revision == reached && sample.keys() != Sample.UNKNOWN ? sample.revision() : 0;
+                }
+                progressNanos = loop.nanoTime();
+                if (probing) {
+                    probing = false;
+                    storeId = sample.storeId();
+                } else {
+                    scheduleProbe(askedNanos);
+                }
+                confirm(askedNanos);
+            }
+        });
+    }
+
+    /** The store has changes that the watch has not delivered yet. */
+    private void behind(Awaited target) {
+        if (awaited == null) {
+            awaited = target;
+            progressNanos = loop.nanoTime();
+        }
+        if (elapsedMs(progressNanos) < PROBE_INTERVAL_MS) {
+            schedule(RECHECK_MS, this::probe);
+        } else {
+            endWatch(KeySource.Watch::abort);
+            retry(new TimeoutException("the watch does not deliver the changes after revision " + revision));
+        }
+    }
+
+    private void confirm(long askedNanos) {
+        awaited = null;
+        if (askedNanos - currentNanos > 0) {
+            currentNanos = askedNanos;
+        }
+        listener.confirmed();
+    }
+
+    private void retry(Throwable cause) {
+        failed(cause, true);
+    }
+
+    private void failed(Throwable cause, boolean reported) {
+        abandon();
+        failure = reported ? cause : null;
+        RetryQueue queue = retries;
+        if (queue != null && cause instanceof HistoryLostException) {
+            // The store has responded.
+            queue.succeeded(this);
+        } else if (queue != null) {
+            queue.failed(this);
+        }
+        long restMs = queue == null || reported || cause instanceof HistoryLostException ? 0 : queue.restMs();
+        schedule(restMs + backoff.nextDelayMs(), queue == null ? this::resume : () -> queue.add(this, this::resume));
+        if (cause instanceof HistoryLostException) {
+            revision = 0;
+            if (mode == Mode.CHANGES) {
+                close();
+            }
+            listener.lost(String.valueOf(cause.getMessage()));
+        } else {
+            listener.failed(cause);
+        }
+    }
+
+    private void endWatch(Consumer<KeySource.Watch> end) {
+        KeySource.Watch open = watch;
+        watch = null;
+        if (open != null) {
+            end.accept(open);
+        }
+    }
+
+    private void abandon() {
+        attempt++;
+        verified = false;
+        probing = false;
+        awaited = null;
+        held.clear();
+        heldBytes = 0;
+        loop.cancel(timer);
+        endWatch(KeySource.Watch::close);
+    }
+
+    private <T> void await(CompletionStage<T> call, Consumer<T> next) {
+        long asking = attempt;
+        loop.await(
+                call,
+                CALL_TIMEOUT_MS,
+                result -> ifCurrent(asking, () -> next.accept(result)),
+                cause -> ifCurrent(asking, () -> callFailed(cause)));
+    }
+
+    private void callFailed(Throwable cause) {
+        if (cause instanceof TimeoutException) {
+            endWatch(KeySource.Watch::abort);
+        }
+        retry(cause);
+    }
+
+    private void inAttempt(long expected, Runnable task) {
+        loop.run(() -> ifCurrent(expected, task));
+    }
+
+    private void ifCurrent(long expected, Runnable task) {
+        if (expected == attempt) {
+            task.run();
+        }
+    }
+
+    /** Replaces the only timer. */
+    private void schedule(long delayMs, Runnable task) {
+        long scheduling = attempt;
+        loop.cancel(timer);
+        timer = loop.after(delayMs, () -> ifCurrent(scheduling, task));
+    }
+
+    private long elapsedMs(long sinceNanos) {
+        return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - sinceNanos);
+    }
+}

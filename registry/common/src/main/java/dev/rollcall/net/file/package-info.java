@@ -1,7 +1,0 @@
-/** Creates private files, and replaces files atomically. */
-@NullMarked
-@API(status = API.Status.INTERNAL)
-package dev.rollcall.net.file;
-
-import org.apiguardian.api.API;
-import org.jspecify.annotations.NullMarked;

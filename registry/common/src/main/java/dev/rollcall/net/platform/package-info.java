@@ -1,7 +1,0 @@
-/** What differs between a JVM and the native executable. */
-@NullMarked
-@API(status = API.Status.INTERNAL)
-package dev.rollcall.net.platform;
-
-import org.apiguardian.api.API;
-import org.jspecify.annotations.NullMarked;

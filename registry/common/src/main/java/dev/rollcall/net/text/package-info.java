@@ -1,7 +1,0 @@
-/** Reads the text that users provide, and makes it safe to print. */
-@NullMarked
-@API(status = API.Status.INTERNAL)
-package dev.rollcall.net.text;
-
-import org.apiguardian.api.API;
-import org.jspecify.annotations.NullMarked;
