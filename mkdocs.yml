@@ -1,4 +1,4 @@
-# ".ci/lint manual" builds the manual into target/lint/site. The navigation follows docs/README.md.
+# ".ci/gate/lint manual" builds the manual into target/lint/site. The navigation follows docs/README.md.
 site_name: Rollcall
 site_dir: target/lint/site
 strict: true
@@ -7,7 +7,7 @@ theme:
   name: readthedocs
   highlightjs: false # It would be loaded from another host.
 extra_css: [site.css]
-hooks: [.ci/lint-tools/manual.py]
+hooks: [.ci/gate/lint-tools/manual.py]
 markdown_extensions:
   - pymdownx.superfences
   - toc: { permalink: true }

@@ -4,9 +4,9 @@ build
 step example mvn -B -q -f sidecar-examples/spring package
 step tests process_tests clients -Pfull
 step consul unit_tests consul
-step consumers .ci/consumer-check
-step starter .ci/spring-check
+step consumers .ci/suites/checks/consumer-check
+step starter .ci/suites/checks/spring-check
 step programs .ci/install go node socat
 step archive agent/target/rollcall archive
-step rules .ci/rules-check
-step hosts .ci/spring-hosts-check
+step rules .ci/suites/checks/rules-check
+step hosts .ci/suites/checks/spring-hosts-check

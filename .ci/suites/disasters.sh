@@ -3,4 +3,4 @@
 build
 step programs .ci/install envoy haproxy nginx traefik
 step archive agent/target/rollcall archive
-step drill .ci/disasters-check
+step drill .ci/suites/checks/disasters-check

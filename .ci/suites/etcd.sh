@@ -7,5 +7,5 @@ conformance() {
 
 build
 step tests process_tests etcd -Pfull
-step etcdctl .ci/etcdctl-check
+step etcdctl .ci/suites/checks/etcdctl-check
 step conformance conformance

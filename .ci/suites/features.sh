@@ -2,5 +2,5 @@
 # shellcheck shell=bash
 build
 step tests process_tests features -Pfull
-step hosts .ci/hosts-check
-step tutorial .ci/tutorial-check
+step hosts .ci/suites/checks/hosts-check
+step tutorial .ci/suites/checks/tutorial-check

@@ -3,6 +3,6 @@
 build
 step tests process_tests kubernetes -Pfull
 step programs .ci/install envoy haproxy nginx prometheus
-step deploy .ci/deploy-check
+step deploy .ci/suites/checks/deploy-check
 step archive agent/target/rollcall archive
-step rollout .ci/rollout-check
+step rollout .ci/suites/checks/rollout-check

@@ -2,4 +2,4 @@
 # shellcheck shell=bash
 build_native
 step programs .ci/install envoy haproxy nginx traefik
-step drill .ci/disasters-check --rollcall deploy/target/native/rollcall
+step drill .ci/suites/checks/disasters-check --rollcall deploy/target/native/rollcall

@@ -3,4 +3,4 @@
 step releases .ci/build-releases
 build_native
 step tests native_tests native
-step artifacts .ci/dist-check
+step artifacts .ci/suites/checks/dist-check

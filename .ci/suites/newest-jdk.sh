@@ -3,7 +3,7 @@
 link_newest_java() {
     local home
     .ci/install patchelf
-    home=${NEWEST_JAVA_HOME:-$(.ci/newest-jdk)}
+    home=${NEWEST_JAVA_HOME:-$(.ci/suites/newest-jdk)}
     ln -sfn "$home" target/newest-jdk
     target/newest-jdk/bin/java -version
 }

@@ -54,7 +54,7 @@ class SuitesTest {
             if (path.matches(".*/src/test/java/.*\\.java")) {
                 Path module = ROOT.resolve(path.substring(0, path.indexOf("/src/")));
                 sources.add(new Source(path.replaceAll(".*/|\\.java$", ""), module, Files.readString(file)));
-            } else if (path.matches("\\.ci/suites/.*\\.sh")) {
+            } else if (path.matches("\\.ci/(gate|suites)/.*\\.sh")) {
                 Files.readAllLines(file).stream()
                         .filter(line -> line.startsWith("step "))
                         .forEach(steps::add);
@@ -102,7 +102,7 @@ class SuitesTest {
 
     @Test
     void eachCheckScriptIsAStep() {
-        assertTrue(scripts.contains(".ci/systemd-check"), scripts::toString);
+        assertTrue(scripts.contains(".ci/suites/checks/systemd-check"), scripts::toString);
         assertEquals(
                 List.of(),
                 scripts.stream()

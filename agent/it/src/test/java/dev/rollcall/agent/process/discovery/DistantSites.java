@@ -21,6 +21,7 @@ import java.util.stream.Stream;
 final class DistantSites implements AutoCloseable {
     static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
     static final int TIMEOUT_SECONDS = 180;
+    private static final String LINK = ROOT + "/.ci/suites/checks/sites/link.py";
 
     /** Has the addresses 10.1.0.0/24, and three voters. */
     final Site east;
@@ -41,8 +42,7 @@ final class DistantSites implements AutoCloseable {
                 Files.isWritable(Path.of("/dev/net/tun")),
                 "/dev/net/tun is not writable: modprobe tun, or pass it to the container");
         this.directory = directory;
-        link = Program.start(
-                List.of("unshare", "--user", "--map-root-user", "--net", "python3", ROOT + "/.ci/sites/link.py", "80"));
+        link = Program.start(List.of("unshare", "--user", "--map-root-user", "--net", "python3", LINK, "80"));
         String pids = link.lines(1).get(0);
         assertTrue(pids.matches("\\d+ \\d+"), pids);
         east = new Site("east", pids.split(" ", 2)[0], List.of("10.1.0.1", "10.1.0.2", "10.1.0.3"));

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @LongTest
 class SiteFailoverIT {
-    private static final String TRAFFIC = ROOT + "/.ci/sites/traffic.py";
+    private static final String TRAFFIC = ROOT + "/.ci/suites/checks/sites/traffic.py";
     private static final String SIDECAR = "127.0.0.1";
     private static final String EAST_HOST = "10.1.0.10";
     private static final String WEST_HOST = "10.2.0.10";

@@ -29,9 +29,9 @@ step programs .ci/install shellcheck go node npm
 step releases .ci/build-releases
 compile verify verify_with_changed_tests
 # These two depend on no timing, and the demo mostly waits.
-step lint .ci/lint &
+step lint .ci/gate/lint &
 step simulators unit_tests simulators -pl raft,registry -am &
-step readme .ci/tutorial-check --readme
+step readme .ci/suites/checks/tutorial-check --readme
 step demo demo
 step members unit_tests members -pl agent/member -am
 wait_for_steps

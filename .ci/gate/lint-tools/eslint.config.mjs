@@ -1,4 +1,4 @@
-// .ci/lint copies this file next to the installed tools, and chooses the files to check.
+// .ci/gate/lint copies this file next to the installed tools, and chooses the files to check.
 import js from "@eslint/js";
 import globals from "globals";
 

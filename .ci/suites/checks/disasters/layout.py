@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-CHECKOUT = HERE.parents[1]
+CHECKOUT = HERE.parents[3]
 GRPC_PYTHON = os.environ.get("GRPC_PYTHON", str(CHECKOUT / "target/clients/envoy/bin/python"))
 JAVA = ("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx256m")
 HEALTH_URL = "http://127.0.0.1:8080/health"

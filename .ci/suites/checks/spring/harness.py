@@ -14,7 +14,7 @@ import threading
 import time
 from pathlib import Path
 
-CHECKOUT = Path(__file__).resolve().parents[2]
+CHECKOUT = Path(__file__).resolve().parents[4]
 MANUAL = (CHECKOUT / "docs/guides/spring.md").read_text() + (CHECKOUT / "docs/reference/spring.md").read_text()
 # Pairs of the versions of Spring Boot and Spring Cloud. The manual's poms have the first.
 VERSIONS = re.findall(r"^\| (\d[\d.]+) \| (\d[\d.]+) \|$", MANUAL, re.MULTILINE)
