@@ -23,7 +23,6 @@
       <!-- Built before, and not part of any class path here. -->
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-agent-server</artifactId>
-      <version>${project.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -61,7 +60,6 @@
   <build>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
@@ -83,13 +81,13 @@
             <configuration>
               <force>true</force>
               <excludedGroups>dev\.rollcall</excludedGroups>
+              <excludedScopes>system,test</excludedScopes>
               <outputDirectory>${project.build.directory}/licenses</outputDirectory>
             </configuration>
           </execution>
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-assembly-plugin</artifactId>
         <executions>
           <execution>
@@ -356,7 +354,6 @@
         <plugins>
           <plugin>
             <!-- In "mvn clean package", this module is cleaned after the executable has been built. -->
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-clean-plugin</artifactId>
             <configuration>
               <excludeDefaultDirectories>true</excludeDefaultDirectories>
@@ -371,7 +368,6 @@
             </configuration>
           </plugin>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-assembly-plugin</artifactId>
             <executions>
               <execution>

@@ -62,22 +62,14 @@
   <build>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
             <id>module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
             <configuration>
               <rules>
                 <bannedDependencies>
                   <message>agent/api may use agent/grpc, agent/etcd-client and agent/base, but no member</message>
-                  <excludes>
-                    <exclude>dev.rollcall:*:*:jar:compile</exclude>
-                    <exclude>dev.rollcall:*:*:jar:runtime</exclude>
-                  </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-agent-grpc</include>
                     <include>dev.rollcall:rollcall-agent-client</include>
@@ -92,7 +84,6 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
@@ -107,7 +98,6 @@
 
   <profiles>
     <profile>
-      <!-- A build without tests, such as the one of the script "rollcall", neither creates nor downloads these. -->
       <id>test-fixtures</id>
       <activation>
         <property>
@@ -132,18 +122,8 @@
           <scope>test</scope>
         </dependency>
         <dependency>
-          <groupId>org.junit.jupiter</groupId>
-          <artifactId>junit-jupiter</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <groupId>com.tngtech.archunit</groupId>
           <artifactId>archunit-junit5</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.awaitility</groupId>
-          <artifactId>awaitility</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

@@ -88,22 +88,14 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
             <id>module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
             <configuration>
               <rules>
                 <bannedDependencies>
                   <message>agent/base may use storage/api and registry/common only</message>
-                  <excludes>
-                    <exclude>dev.rollcall:*:*:jar:compile</exclude>
-                    <exclude>dev.rollcall:*:*:jar:runtime</exclude>
-                  </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-net</include>
                     <include>dev.rollcall:rollcall-storage-api</include>
@@ -115,7 +107,6 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
@@ -130,7 +121,6 @@
 
   <profiles>
     <profile>
-      <!-- A build without tests, such as the one of the script "rollcall", neither creates nor downloads these. -->
       <id>test-fixtures</id>
       <activation>
         <property>
@@ -139,18 +129,8 @@
       </activation>
       <dependencies>
         <dependency>
-          <groupId>org.junit.jupiter</groupId>
-          <artifactId>junit-jupiter</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <groupId>com.tngtech.archunit</groupId>
           <artifactId>archunit-junit5</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.awaitility</groupId>
-          <artifactId>awaitility</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

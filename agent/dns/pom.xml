@@ -37,22 +37,14 @@
   <build>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
             <id>module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
             <configuration>
               <rules>
                 <bannedDependencies>
                   <message>agent/dns may use agent/discovery and agent/api, but no other adapter and no member</message>
-                  <excludes>
-                    <exclude>dev.rollcall:*:*:jar:compile</exclude>
-                    <exclude>dev.rollcall:*:*:jar:runtime</exclude>
-                  </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-agent-discovery</include>
                     <include>dev.rollcall:rollcall-agent-api</include>
@@ -78,7 +70,6 @@
 
   <profiles>
     <profile>
-      <!-- A build without tests, such as the one of the script "rollcall", neither creates nor downloads these. -->
       <id>test-fixtures</id>
       <activation>
         <property>
@@ -89,16 +80,6 @@
         <dependency>
           <groupId>ch.qos.logback</groupId>
           <artifactId>logback-classic</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.junit.jupiter</groupId>
-          <artifactId>junit-jupiter</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.awaitility</groupId>
-          <artifactId>awaitility</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

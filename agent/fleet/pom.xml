@@ -21,7 +21,6 @@
     <finalName>rollcall-fleet</finalName>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <outputDirectory>${project.basedir}/../target/bench</outputDirectory>

@@ -48,22 +48,14 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
             <id>module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
             <configuration>
               <rules>
                 <bannedDependencies>
                   <message>agent/xds may use agent/discovery and agent/api, but no other adapter and no member</message>
-                  <excludes>
-                    <exclude>dev.rollcall:*:*:jar:compile</exclude>
-                    <exclude>dev.rollcall:*:*:jar:runtime</exclude>
-                  </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-agent-discovery</include>
                     <include>dev.rollcall:rollcall-agent-api</include>
@@ -89,7 +81,6 @@
 
   <profiles>
     <profile>
-      <!-- A build without tests, such as the one of the script "rollcall", neither creates nor downloads these. -->
       <id>test-fixtures</id>
       <activation>
         <property>
@@ -100,16 +91,6 @@
         <dependency>
           <groupId>ch.qos.logback</groupId>
           <artifactId>logback-classic</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.junit.jupiter</groupId>
-          <artifactId>junit-jupiter</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.awaitility</groupId>
-          <artifactId>awaitility</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

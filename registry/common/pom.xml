@@ -8,8 +8,8 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>rollcall-net</artifactId>
-  <name>Rollcall :: registry :: net</name>
-  <description>The host:port parser and the backoff of the registry and the etcd client.</description>
+  <name>Rollcall :: registry :: common</name>
+  <description>What the libraries and the agent share: addresses, backoff, leases, key mirrors, files, text and heap limits.</description>
 
   <dependencies>
     <dependency>
@@ -21,14 +21,10 @@
   <build>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
             <id>module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
             <configuration>
               <rules>
                 <bannedDependencies>
@@ -47,7 +43,6 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
@@ -62,7 +57,6 @@
 
   <profiles>
     <profile>
-      <!-- A build without tests, such as the one of the script "rollcall", neither creates nor downloads these. -->
       <id>test-fixtures</id>
       <activation>
         <property>
@@ -71,11 +65,6 @@
       </activation>
       <dependencies>
         <dependency>
-          <groupId>org.junit.jupiter</groupId>
-          <artifactId>junit-jupiter</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <groupId>com.tngtech.archunit</groupId>
           <artifactId>archunit-junit5</artifactId>
           <scope>test</scope>
@@ -83,11 +72,6 @@
         <dependency>
           <groupId>io.vertx</groupId>
           <artifactId>vertx-core</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.awaitility</groupId>
-          <artifactId>awaitility</artifactId>
           <scope>test</scope>
         </dependency>
       </dependencies>

@@ -25,14 +25,10 @@
   <build>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
             <id>module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
             <configuration>
               <rules>
                 <bannedDependencies>
@@ -53,7 +49,6 @@
       </plugin>
       <plugin>
         <!-- The messages also have the deprecated package dev.rollcall.storage.proto, which the agent never loads. -->
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
@@ -103,7 +98,6 @@
 
   <profiles>
     <profile>
-      <!-- A build without tests, such as the one of the script "rollcall", neither creates nor downloads these. -->
       <id>test-fixtures</id>
       <activation>
         <property>
@@ -111,11 +105,6 @@
         </property>
       </activation>
       <dependencies>
-        <dependency>
-          <groupId>org.junit.jupiter</groupId>
-          <artifactId>junit-jupiter</artifactId>
-          <scope>test</scope>
-        </dependency>
         <dependency>
           <groupId>com.tngtech.archunit</groupId>
           <artifactId>archunit-junit5</artifactId>
@@ -128,7 +117,6 @@
       <build>
         <plugins>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-antrun-plugin</artifactId>
             <executions>
               <execution>
