@@ -28,7 +28,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- A program that depends on our jars gets Netty and Jackson through Vert.x: .ci/consumer-check. -->
+    <!-- A program that depends on our jars gets Netty and Jackson through Vert.x: .ci/suites/checks/consumer-check. -->
     <vertx.version>5.2.3</vertx.version>
     <vertx.netty.version>4.2.20.Final</vertx.netty.version>
     <jackson.version>2.21.8</jackson.version>

@@ -12,7 +12,7 @@
   <description>Registration, discovery and load balancing for Spring Boot 3.5 and 4.</description>
 
   <properties>
-    <!-- The oldest supported generation. An application's own versions replace these; .ci/spring-check also runs the newest. -->
+    <!-- The oldest supported generation. An application's own versions replace these; .ci/suites/checks/spring-check also runs the newest. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring-cloud.version>4.3.0</spring-cloud.version>
     <!-- The tests run with Boot's versions instead of the agent's. -->

@@ -80,7 +80,7 @@ class RollcallResolverTest {
 
     @Test
     void verifiesAgentsWithTlsAndPresentsCertificate(@TempDir Path directory) throws Exception {
-        Path certificates = Path.of("../core/src/test/resources/tls");
+        Path certificates = Path.of("../endpoints/src/test/resources/tls");
         Path certificate = certificates.resolve("client.pem");
         FakeAgent secure = FakeAgent.startWithTls(vertx, certificates.resolve("valid.pem"), certificate);
         secure.publish("orders", endpoint("a", a));
