@@ -73,8 +73,8 @@ final class DrainCommand extends RemoteCommand implements Runnable {
             AgentHttp http = agentHttp();
             JsonReader instance = override(http, name.requireWhole(http), request, wait);
             printResult(instance.source(), InstanceTable.of(List.of(instance), false));
-            if (undo) {
-                warnIfStillDraining(instance);
+            if (undo && instance.text("status").equals("draining")) {
+                report(InstanceName.of(instance) + " is still draining: " + maintenanceAdvice(instance));
             }
             return;
         }
@@ -190,8 +190,13 @@ final class DrainCommand extends RemoteCommand implements Runnable {
     private void warnIfStillDraining(JsonReader instance) {
         InstanceName name = InstanceName.of(instance);
         if (instance.text("status").equals("draining")) {
-            report(name + " is still draining: rollcall drain " + name
-                    + " --undo, or end the maintenance mode of its agent");
+            report(name + " is still draining: rollcall drain " + name + " --undo; " + maintenanceAdvice(instance));
         }
+    }
+
+    private static String maintenanceAdvice(JsonReader instance) {
+        String agent = instance.child("agent").text("id");
+        return "if its agent" + (agent.isEmpty() ? "" : " " + agent)
+                + " is in maintenance mode, send PUT /v1/agent/maintenance?enable=false to that agent";
     }
 }

@@ -48,7 +48,7 @@ final class HandoverCommand extends RemoteCommand implements Runnable {
         String agent = result.text("agent");
         String text = undo
                 ? "the next stop of " + agent + " drains its instances"
-                : "stop and start " + agent + " before " + result.text("until")
+                : "stop and start " + agent + " before " + Times.local(result.text("until"))
                         + ": its instances stay listed until then";
         printResult(result.source(), PlainText.escape(text));
     }

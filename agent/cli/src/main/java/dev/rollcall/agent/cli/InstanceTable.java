@@ -72,8 +72,14 @@ final class InstanceTable {
         } else if (instance.has("share") && instance.has("reachable") && !instance.flag("reachable")) {
             notes.add(0, "unreachable, and listed as the last resort because there is no better endpoint");
         }
+        String status = instance.text("status");
+        // The reason of such a record repeats that of the override.
+        String recorded = instance.child("override").flag("drain") ? "" : instance.text("reason");
         List<JsonReader> checks = instance.children("checks");
         if (checks.stream().anyMatch(check -> check.has("target"))) {
+            if (status.equals("draining") && !recorded.isEmpty()) {
+                notes.add(recorded);
+            }
             for (JsonReader check : checks) {
                 String output = check.text("output").strip();
                 if (!check.text("problem").isEmpty()) {
@@ -84,11 +90,8 @@ final class InstanceTable {
             }
             return notes;
         }
-        String status = instance.text("status");
         String agent = instance.child("agent").text("id");
-        // The reason of such a record repeats that of the override.
-        boolean drained = instance.child("override").flag("drain");
-        String reason = StatusReason.of(instance.children("checks"), drained ? "" : instance.text("reason"));
+        String reason = StatusReason.of(checks, recorded);
         if (!reason.isEmpty()) {
             notes.add(reason);
         } else if (!agent.isEmpty() && (status.equals("starting") || status.equals("critical"))) {

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.http.RegisteredNames;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.Target;
 import java.util.ArrayList;
@@ -55,7 +56,7 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
             out().println(format(listing));
         }
         if (none) {
-            throw new CommandException(none());
+            throw new CommandException(none(listing));
         }
     }
 
@@ -79,12 +80,26 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
         if (!instances.isEmpty() && !ofSites && !Target.namesSite(service)) {
             instances.forEach(local -> local.source().remove("site"));
         }
-        return instances.isEmpty() ? none() : InstanceTable.of(instances, service.isEmpty());
+        return instances.isEmpty() ? none(listing) : InstanceTable.of(instances, service.isEmpty());
     }
 
-    private String none() {
+    private String none(JsonReader listing) {
+        if (!filter.isGiven() && hasUnselectedInstances(listing.text("service"))) {
+            String whole = RegisteredNames.service(listing);
+            return "no instance of '" + service + "': " + whole
+                    + " has instances, but none matches; see 'rollcall instances " + whole + "'";
+        }
         return "no instance" + (service.isEmpty() ? "" : " of '" + service + "'")
                 + (filter.isGiven() ? " matches the filter" : " is registered");
+    }
+
+    private boolean hasUnselectedInstances(String label) {
+        boolean ofSite = !filter.site.isBlank() || Target.namesSite(service);
+        if (ofSite || label.isEmpty() || label.equals(Labels.of(service))) {
+            return false;
+        }
+        JsonReader whole = agentHttp().getOrEmpty("/v1/services/" + label + "?all=true");
+        return !whole.children("instances").isEmpty();
     }
 
     private LiveView.Frame frame() {

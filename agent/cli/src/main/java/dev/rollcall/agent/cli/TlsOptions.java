@@ -17,13 +17,20 @@ final class TlsOptions {
     @Option(
             names = "--cacert",
             paramLabel = "FILE",
-            description = "CA certificates that agents are verified with (default: $ETCDCTL_CACERT, else the system's)")
+            description = "CA certificates that agents are verified with (default: $ROLLCALL_CACERT,"
+                    + " else $ETCDCTL_CACERT, else the system's)")
     private @Nullable String ca;
 
-    @Option(names = "--cert", paramLabel = "FILE", description = "client certificate (default: $ETCDCTL_CERT)")
+    @Option(
+            names = "--cert",
+            paramLabel = "FILE",
+            description = "client certificate (default: $ROLLCALL_CERT, else $ETCDCTL_CERT)")
     private @Nullable String certificate;
 
-    @Option(names = "--key", paramLabel = "FILE", description = "private key of --cert (default: $ETCDCTL_KEY)")
+    @Option(
+            names = "--key",
+            paramLabel = "FILE",
+            description = "private key of --cert (default: $ROLLCALL_KEY, else $ETCDCTL_KEY)")
     private @Nullable String key;
 
     @Option(

@@ -2,6 +2,7 @@ package dev.rollcall.agent.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
@@ -170,6 +171,49 @@ class InstanceCommandsTest {
         responses.put("GET /v1/services/web?all=true", "{'instances':[" + INSTANCE + "]}");
         assertTrue(run(0, "instances @" + Files.writeString(directory.resolve("arguments"), "web\n"))
                 .contains("o-1"));
+    }
+
+    @Test
+    void undoOfOneInstanceSaysHowToEndTheMaintenance() {
+        responses.put(
+                "POST /v1/services/web/instances/a/override",
+                "{'service':'web','id':'a','status':'draining','agent':{'id':'n2'}}");
+        String text = run(0, "drain web/a --undo");
+        assertTrue(text.contains("n2 is in maintenance mode, send PUT /v1/agent/maintenance?enable=false"), text);
+        assertFalse(text.contains("--undo"), text);
+    }
+
+    @Test
+    void showsTheMaintenanceOfAnOwnInstanceWithChecks() {
+        responses.put(
+                "GET /v1/services/web?all=true",
+                "{'instances':[{'id':'a','status':'draining','reason':'in maintenance mode'}]}");
+        responses.put("GET /v1/agent", "{'services':[{'id':'a','checks':[{'target':'t','status':'passing'}]}]}");
+        assertTrue(run(0, "instances web").endsWith("a: in maintenance mode\n"));
+    }
+
+    @Test
+    void tellsAnEmptySubsetFromAnEmptyService() {
+        responses.put("GET /v1/services/canary.web?all=true", "{'service':'web','instances':[]}");
+        responses.put("GET /v1/services/web?all=true", "{'service':'web','instances':[]}");
+        assertEquals("rollcall: no instance of 'canary.web' is registered\n", run(1, "instances canary.web"));
+        responses.put("GET /v1/services/web?all=true", "{'instances':[" + INSTANCE + "]}");
+        assertTrue(run(1, "instances canary.web").contains("web has instances, but none matches"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"CACERT", "CERT", "KEY"})
+    void helpNamesBothVariablesOfACertificate(String name) {
+        String help = run(0, "instances --help");
+        assertTrue(help.contains("$ROLLCALL_" + name) && help.contains("$ETCDCTL_" + name), help);
+    }
+
+    @Test
+    void handoverPrintsLocalTimeExceptInJson() {
+        String until = "2030-01-01T10:00:00.710Z";
+        responses.put("POST /v1/agent/handover", "{'agent':'n1','until':'" + until + "'}");
+        assertTrue(run(0, "handover").contains("before " + Times.local(until) + ": "));
+        assertTrue(run(0, "handover --json").contains(until));
     }
 
     @Test

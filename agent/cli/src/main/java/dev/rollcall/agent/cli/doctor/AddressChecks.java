@@ -38,7 +38,7 @@ final class AddressChecks {
         }
         String summary =
                 local.isEmpty() ? "can use the URLs of all members" : "cannot use " + Diagnosis.names(local.stream());
-        return CheckOutcome.of("addresses", "other machines " + summary, findings);
+        return CheckOutcome.of("addresses", "members only, not instances: other machines " + summary, findings);
     }
 
     /** Returns why other machines cannot use an address; null if they can. */

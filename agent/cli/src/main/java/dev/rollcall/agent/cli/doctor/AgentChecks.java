@@ -75,6 +75,7 @@ final class AgentChecks {
         String action = switch (failure.cause()) {
             case TLS -> "give the certificates with --cacert, --cert and --key";
             case NOT_HTTP -> "name the client port of an agent with --endpoints, not its peer port";
+            case NEEDS_HTTPS -> "correct --endpoints, and give the certificates with --cacert, --cert and --key";
             case OTHER -> "start the agent there, or name running agents with --endpoints";
         };
         return new Finding(name + " does not respond: " + failure.reason(), action);

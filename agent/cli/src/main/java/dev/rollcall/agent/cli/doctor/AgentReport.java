@@ -37,6 +37,8 @@ record AgentReport(
         TLS,
         /** The port does not speak HTTP. */
         NOT_HTTP,
+        /** The port uses TLS, and the endpoint does not. */
+        NEEDS_HTTPS,
         OTHER
     }
 

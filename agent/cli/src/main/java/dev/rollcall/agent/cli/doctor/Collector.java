@@ -334,7 +334,7 @@ final class Collector {
     private static AgentReport unreachable(Endpoint endpoint, IOException failure) {
         Endpoint secure = new Endpoint(endpoint.host(), endpoint.port(), true);
         if (!endpoint.tls() && PortState.of(secure).certificate() != null) {
-            return AgentReport.unreachable(Cause.OTHER, "it uses TLS: write https://" + endpoint.authority());
+            return AgentReport.unreachable(Cause.NEEDS_HTTPS, "it uses TLS: write https://" + endpoint.authority());
         }
         String reason = String.valueOf(failure.getMessage());
         if (!CLOSED.contains(reason)) {

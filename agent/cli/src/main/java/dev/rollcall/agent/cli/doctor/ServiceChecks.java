@@ -35,6 +35,7 @@ final class ServiceChecks {
         }
         for (JsonReader service : report.services()) {
             String name = RegisteredNames.ofSummary(service);
+            long total = service.longNumber("instances");
             if (service.has("rulesProblem")) {
                 String problem = "the rules of " + name + " are ignored: " + service.text("rulesProblem");
                 findings.add(new Finding(problem, "set its split again, or run 'rollcall split " + name + " --reset'"));
@@ -47,15 +48,19 @@ final class ServiceChecks {
                         "check the network and the machines of their agents; if they are really gone: 'rollcall services"
                                 + " confirm " + name + "'"));
             } else if (lacksEndpoints(service) && count(service, "draining") > 0) {
+                String drained = total == 1
+                        ? "its only instance is drained"
+                        : count(service, "draining") + " of its " + total + " instances are drained";
                 findings.add(new Finding(
-                        name + " has no endpoint: " + count(service, "draining") + " of its "
-                                + service.longNumber("instances") + " instances are drained" + example(service, "; "),
+                        name + " has no endpoint: " + drained + example(service, "; "),
                         "run 'rollcall drain --undo' on their hosts, or 'rollcall drain " + name
                                 + "/ID --undo'; 'rollcall instances " + name + "' has the IDs and reasons"));
             } else if (lacksEndpoints(service)) {
+                String unhealthy = total == 1
+                        ? "its only instance is not healthy"
+                        : "none of its " + total + " instances is healthy";
                 findings.add(new Finding(
-                        name + " has no endpoint: none of its " + service.longNumber("instances")
-                                + " instances is healthy" + example(service, "; "),
+                        name + " has no endpoint: " + unhealthy + example(service, "; "),
                         "see the failed checks with 'rollcall instances " + name + "'"));
             }
         }

@@ -701,6 +701,20 @@ class DiagnosisTest {
         assertContains("2 of its 2 instances are drained -> run 'rollcall drain --undo'", onlyProblem("services"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"draining, drained", "critical, not healthy"})
+    void onlyInstanceIsSingular(String status, String state) {
+        services.add(JsonObject.of("name", "web", "instances", 1, "statuses", JsonObject.of(status, 1)));
+        assertContains("web has no endpoint: its only instance is " + state, onlyProblem("services"));
+    }
+
+    @Test
+    void addressesAreThoseOfMembers() {
+        assertContains(
+                "members only, not instances: other machines can use",
+                diagnose().toString());
+    }
+
     @Test
     void servicesWithoutEndpoints() {
         services.add(new JsonObject().put("name", "web").put("endpoints", 2).put("instances", 2));
