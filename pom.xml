@@ -395,6 +395,11 @@
         <classifier>linux-x86_64</classifier>
       </dependency>
       <dependency>
+        <groupId>org.apiguardian</groupId>
+        <artifactId>apiguardian-api</artifactId>
+        <version>1.1.2</version>
+      </dependency>
+      <dependency>
         <groupId>org.jspecify</groupId>
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
@@ -462,7 +467,6 @@
       <!-- Marks each package as public or internal: docs/reference/java-packages.md. -->
       <groupId>org.apiguardian</groupId>
       <artifactId>apiguardian-api</artifactId>
-      <version>1.1.2</version>
       <scope>provided</scope>
     </dependency>
   </dependencies>
