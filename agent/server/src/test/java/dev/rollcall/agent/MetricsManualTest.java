@@ -24,7 +24,7 @@ class MetricsManualTest {
         for (String module : Set.of(
                 "base",
                 "grpc",
-                "client",
+                "etcd-client",
                 "member",
                 "api",
                 "discovery",
