@@ -62,12 +62,16 @@ final class BlockingEtcdClient implements AutoCloseable {
     private volatile Caller caller;
     private final List<Endpoint> endpoints;
     private final @Nullable TlsCredentials tls;
+    private final String caOption;
 
-    BlockingEtcdClient(List<Endpoint> endpoints, @Nullable TlsCredentials tls, @Nullable String token) {
+    /** @param caOption the option that names the authority of these endpoints */
+    BlockingEtcdClient(
+            List<Endpoint> endpoints, @Nullable TlsCredentials tls, String caOption, @Nullable String token) {
         this.caller = Caller.AGENT.withToken(token);
         upstream = new Upstream(vertx, endpoints, OPTIONS.withTls(tls), new Random());
         this.endpoints = endpoints;
         this.tls = tls;
+        this.caOption = caOption;
     }
 
     /** Sends a request to any available endpoint. */
@@ -199,6 +203,8 @@ final class BlockingEtcdClient implements AutoCloseable {
             text = error.text() + ": create it with 'rollcall auth grant-service' or 'etcdctl user add'";
         } else if (error.code() == GrpcStatus.UNIMPLEMENTED && error.text().contains("rollcallpb")) {
             text = "this store has no long-lived tokens: they need voters of this version of Rollcall, not etcd";
+        } else if (isUntrusted(error.text())) {
+            text = error.text() + "; give the server's CA with " + caOption;
         }
         if (text != null) {
             return Future.failedFuture(new EtcdException(error.code(), text));
@@ -217,6 +223,12 @@ final class BlockingEtcdClient implements AutoCloseable {
                     throw problems.isEmpty() ? error : new EtcdException(error.code(), problems);
                 },
                 false);
+    }
+
+    /** The etcd client keeps only the text of a failed handshake, which is that of Rollcall or of the JDK. */
+    private static boolean isUntrusted(String error) {
+        return error.contains("is signed by an unknown authority")
+                || error.contains("unable to find valid certification path");
     }
 
     @Override

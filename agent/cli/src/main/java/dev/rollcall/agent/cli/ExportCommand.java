@@ -89,7 +89,8 @@ final class ExportCommand {
             List<Endpoint> targets = parse("--to: ", () -> targetTls.parse(to));
             CredentialOptions.Login login = targetLogin();
             try (BlockingEtcdClient source = etcdClient();
-                    BlockingEtcdClient target = new BlockingEtcdClient(targets, targetTls.credentials(), null)) {
+                    BlockingEtcdClient target =
+                            new BlockingEtcdClient(targets, targetTls.credentials(), "--to-cacert", null)) {
                 Calls fromCalls = new Calls(source, this::newToken, false);
                 Calls intoCalls = new Calls(target, () -> login == null ? null : logIn(target, login), true);
                 intoCalls.logIn();

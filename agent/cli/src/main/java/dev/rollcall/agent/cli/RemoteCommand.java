@@ -83,7 +83,7 @@ public abstract class RemoteCommand extends BaseCommand {
         if (user == null) {
             return null;
         }
-        try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls(), null)) {
+        try (BlockingEtcdClient calls = new BlockingEtcdClient(endpoints(), tls(), "--cacert", null)) {
             return calls.logIn(user);
         } catch (CommandException e) {
             throw new CommandException("cannot log in as " + user + " with " + user.source() + ": " + e.getMessage());
@@ -126,7 +126,7 @@ public abstract class RemoteCommand extends BaseCommand {
     }
 
     final BlockingEtcdClient etcdClient() {
-        return new BlockingEtcdClient(endpoints(), tls(), token());
+        return new BlockingEtcdClient(endpoints(), tls(), "--cacert", token());
     }
 
     /** Returns the store for a command that runs until it is stopped. It need not be reachable yet. */

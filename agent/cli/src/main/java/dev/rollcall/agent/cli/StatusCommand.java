@@ -50,19 +50,12 @@ final class StatusCommand extends RemoteCommand implements Callable<Integer> {
                 } catch (CommandException e) {
                     healthy = false;
                     rows.add(row.put("error", e.line()));
-                    table.row(response.getKey(), "", "", "", "", "", "", "", "", withAdvice(e.line()), "");
+                    table.row(response.getKey(), "", "", "", "", "", "", "", "", e.line(), "");
                 }
             }
         }
         out().println(json() ? rows.encode() : table.text());
         return healthy ? 0 : 1;
-    }
-
-    /** The etcd client keeps only the text of a failed handshake, which is that of Rollcall or of the JDK. */
-    private static String withAdvice(String error) {
-        boolean untrusted = error.contains("is signed by an unknown authority")
-                || error.contains("unable to find valid certification path");
-        return untrusted && !error.contains("--cacert") ? error + "; give the agent's CA with --cacert" : error;
     }
 
     private static JsonObject describe(JsonObject row, StatusResponse status) {

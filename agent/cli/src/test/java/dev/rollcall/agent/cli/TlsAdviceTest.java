@@ -28,7 +28,15 @@ class TlsAdviceTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"status, http", "status, https", "doctor, http", "doctor, https"})
+    @CsvSource({
+        "status, http",
+        "status, https",
+        "doctor, http",
+        "doctor, https",
+        "kv get a, https",
+        "member list, https",
+        "services, https"
+    })
     void asksForTheAuthority(String command, String scheme, @TempDir Path directory) {
         run(0, "certs", "init", "--directory", directory.toString(), "--hosts", "127.0.0.1");
         var files =
@@ -38,7 +46,7 @@ class TlsAdviceTest {
                 .listen(0, "127.0.0.1")
                 .await()
                 .actualPort();
-        String text = run(1, command, "--endpoints=" + scheme + "://127.0.0.1:" + port);
+        String text = run(1, (command + " --endpoints=" + scheme + "://127.0.0.1:" + port).split(" "));
         assertTrue(text.contains("--cacert"), text);
         assertFalse(text.contains("start the agent"), text);
     }
