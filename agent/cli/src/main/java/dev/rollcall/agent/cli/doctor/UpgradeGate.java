@@ -88,8 +88,8 @@ public record UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowD
             instances = instancesOfRun(agent);
         }
         if (instances.size() < agent.number("instances")) {
-            String problem = id + " has registered " + instances.size() + " of its " + agent.number("instances")
-                    + " instances since its start";
+            String problem = id + " has not registered all its instances since its start: " + instances.size() + " of "
+                    + agent.number("instances");
             return List.of(new Finding(problem, "wait; if it lasts, run 'rollcall doctor' on its host"));
         }
         return withoutTraffic(id, instances);
