@@ -50,6 +50,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -170,8 +171,25 @@ public final class InstanceRoutes {
                         found.orElseThrow(() -> new RejectedException(409, "another request has deregistered it")))
                 .map(registered -> withWarnings(
                         registered,
-                        Stream.concat(warnings.stream(), registrar.saveProblem().stream())
+                        Stream.of(
+                                        warnings.stream(),
+                                        addressProblem(context, definition, registered).stream(),
+                                        registrar.saveProblem().stream())
+                                .flatMap(Function.identity())
                                 .toList()));
+    }
+
+    /** A caller on another host usually means its own address. */
+    private static Optional<String> addressProblem(
+            RoutingContext context, ServiceDefinition given, Instance registered) {
+        return given.address() != null
+                ? Optional.empty()
+                : ApiRequest.of(context)
+                        .otherHost()
+                        .filter(caller -> !caller.equals(registered.address()))
+                        .map(caller -> "the instance has the address of the agent's host, " + registered.address()
+                                + ", but this request came from " + caller
+                                + ": set 'address' if the service runs there");
     }
 
     private Future<JsonObject> delete(RoutingContext context) {

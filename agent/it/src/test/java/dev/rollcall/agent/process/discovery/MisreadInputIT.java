@@ -1,5 +1,6 @@
 package dev.rollcall.agent.process.discovery;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,6 +12,9 @@ import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -126,6 +130,26 @@ class MisreadInputIT {
         assertEquals("127.0.0.7", second.getString("wanAddress"));
         assertEquals(2, second.getInteger("port"));
         assertFalse(second.containsKey("warnings"));
+    }
+
+    @Test
+    void aRegistrationFromAnotherHostWithoutAnAddressGetsAWarning() throws IOException {
+        assertContains("came from " + Callers.REMOTE + ": set 'address'", registerFrom(Callers.REMOTE, "{'port':1}"));
+        assertFalse(
+                registerFrom(Callers.REMOTE, "{'port':1,'address':'127.0.0.9'}").contains("warnings"));
+        assertFalse(registerFrom("127.0.0.1", "{'port':1}").contains("warnings"));
+    }
+
+    private static String registerFrom(String host, String body) throws IOException {
+        try (Socket socket = new Socket("127.0.0.1", east.clientPort(), InetAddress.getAllByName(host)[0], 0)) {
+            String head =
+                    "PUT /v1/services/away/instances/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: ";
+            socket.getOutputStream()
+                    .write((head + body.length() + "\r\n\r\n" + body.replace('\'', '"')).getBytes(UTF_8));
+            String response = new String(socket.getInputStream().readAllBytes(), UTF_8);
+            assertContains("200 OK", response);
+            return response;
+        }
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.ext.web.RoutingContext;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -58,6 +59,14 @@ public final class ApiRequest {
         SocketAddress remote = connection.remoteAddress();
         String host = remote == null ? null : remote.hostAddress();
         return host == null ? connection.localAddress().isDomainSocket() : HostAddress.isLoopback(host);
+    }
+
+    /** Returns the caller's IP address, unless it is local or the address that it has connected to. */
+    public Optional<String> otherHost() {
+        HttpConnection connection = context.request().connection();
+        return Optional.ofNullable(isLocal() ? null : connection.remoteAddress())
+                .map(SocketAddress::hostAddress)
+                .filter(host -> !host.equals(connection.localAddress().hostAddress()));
     }
 
     public boolean hasHeader(String name) {
