@@ -112,7 +112,10 @@ class StartErrorsIT {
             assertEquals(0, owner.terminate());
         }
         String moved = free();
-        assertFails(FAILURE, "use another --data-dir", voter("n1", client, moved));
+        assertFails(
+                FAILURE,
+                "use another --data-dir, or leave --initial-cluster out. If a restore",
+                voter("n1", client, moved));
         try (AgentProcess again = agent(own)) {
             again.start();
             awaitReady(client);

@@ -155,7 +155,8 @@ public record MemberFiles(
             throw new StartException(directory.path() + " belongs to member " + Long.toHexString(identity.memberId())
                     + " of cluster " + Long.toHexString(identity.clusterId()) + " with peer URLs " + self.peerUrls()
                     + ", but --initial-cluster has " + config.name() + " at " + urls
-                    + ": use another --data-dir, or leave --initial-cluster out");
+                    + ": use another --data-dir, or leave --initial-cluster out. If a restore has just created this directory,"
+                    + " restore again on each voter, with --replace and this --initial-cluster");
         }
     }
 

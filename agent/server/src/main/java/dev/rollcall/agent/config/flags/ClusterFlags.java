@@ -62,7 +62,8 @@ record ClusterFlags(Settings settings, String name, List<String> join) {
                     .toList();
             if (!ignored.isEmpty()) {
                 warnings.add("ignored because " + dataDir + " already contains a store: " + String.join(", ", ignored)
-                        + "; use another " + Flag.DATA_DIR + " to start a new cluster");
+                        + "; that is normal after a restart or a restore, and only an empty cluster needs another "
+                        + Flag.DATA_DIR);
             }
         }
         return flags.cluster(voter && firstStart);

@@ -402,8 +402,8 @@ class ConfigLoaderTest {
         AgentConfig config = load("--name gone --data-dir " + dir + " --initial-cluster a=http://a:1", HOST);
         assertEquals(
                 List.of("ignored because " + dir
-                        + " already contains a store: --initial-cluster; use another --data-dir to start a new"
-                        + " cluster"),
+                        + " already contains a store: --initial-cluster; that is normal after a restart or a restore,"
+                        + " and only an empty cluster needs another --data-dir"),
                 config.log().warnings());
         assertEquals(
                 Map.of(),
