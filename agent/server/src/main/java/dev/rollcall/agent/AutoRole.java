@@ -62,7 +62,7 @@ final class AutoRole implements AgentRole {
     private static final long INTERVAL_MS = 1_000;
     private static final long RETRY_START_MS = 10_000;
     private static final long TIMEOUT_S = 30;
-    private static final Duration OFFER_TTL = Duration.ofSeconds(10);
+    private static final Duration OFFER_TTL = Duration.ofSeconds(AgentOffer.TTL_S);
     private static final int ADDRESS_CHECKS = 2;
     private static final int DEFAULT_PEER_PORT = 2380;
     private static final String FORBIDDEN =

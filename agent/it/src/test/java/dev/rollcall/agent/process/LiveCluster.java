@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -116,9 +117,16 @@ public final class LiveCluster implements AutoCloseable {
         }
 
         public void awaitLog(String text) {
-            Await.until(
-                    name + " logs '" + text + "'; its log: " + process.log(),
-                    () -> process.log().contains(text));
+            await("logs '" + text + "'", () -> process.log().contains(text));
+        }
+
+        /** A failure shows the log as of the end of the wait. */
+        private void await(String what, Callable<Boolean> condition) {
+            try {
+                Await.until(name + " " + what, condition);
+            } catch (RuntimeException timeout) {
+                throw new AssertionError("expected that " + name + " " + what + "; its log: " + process.log(), timeout);
+            }
         }
 
         /** Waits until the member has installed a snapshot. */
@@ -201,8 +209,8 @@ public final class LiveCluster implements AutoCloseable {
     }
 
     public void awaitServing(Node node) {
-        Await.until(
-                node + " is in the member list and has a leader; its log: " + node.process.log(),
+        node.await(
+                "is in the member list and has a leader",
                 () -> list(node, true).stream()
                                 .anyMatch(member -> member.getName().equals(node.name))
                         && status(node).getLeader() != 0);

@@ -23,6 +23,9 @@ public record AgentOffer(String name, List<String> peerUrls, String zone, long m
      */
     public static final String PREFIX = "rollcall-voters/";
 
+    /** TTL of the lease. An offer outlasts a killed agent for this time. */
+    public static final int TTL_S = 10;
+
     public AgentOffer {
         peerUrls = List.copyOf(peerUrls);
     }

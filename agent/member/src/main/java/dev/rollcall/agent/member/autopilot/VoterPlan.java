@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 final class VoterPlan {
     /** Time for which the old member of an agent without data has to be silent, so that it cannot be another process. */
     private static final int LOST_DATA_S = 30;
+
+    /** Minimum of that time. Until it has expired, an offer can be from before the start of a member that has been killed since. */
+    private static final int MIN_LOST_DATA_S = AgentOffer.TTL_S + 5;
     /** Minimum time that a running agent has to start its new member. */
     private static final int START_S = 30;
     /** Maximum of that time. Meanwhile no other agent can join, unless more learners are allowed. */
@@ -157,7 +160,7 @@ final class VoterPlan {
             if (old == null || !old.row().started()) {
                 continue; // a new member, which the agent is about to start
             }
-            int after = Math.min(LOST_DATA_S, settings.replaceDeadAfterS());
+            int after = Math.min(LOST_DATA_S, Math.max(MIN_LOST_DATA_S, settings.replaceDeadAfterS()));
             if (old.inContact() || old.row().id() == cluster.self()) {
                 if (Collections.disjoint(old.row().peerUrls(), agent.peerUrls())) {
                     notes.add("two agents have the name " + agent.name() + ": change --name of the one at "

@@ -111,6 +111,18 @@ class VoterPlanTest {
         assertEquals(List.of("n1", "n2", "n3"), cluster.voters());
     }
 
+    /** An agent that is killed right after its promotion leaves an offer that still says that it has no data. */
+    @Test
+    void trustsAnOfferWithoutDataOnlyWhenThatOfAKilledAgentWouldHaveExpired() {
+        SimulatedCluster impatient = new SimulatedCluster(3, 4, 1);
+        List.of("n1", "n2", "n3").forEach(name -> impatient.voter(name, ""));
+        impatient.run(20);
+        impatient.kill("n3");
+        impatient.restartWithoutData("n3");
+        assertEquals(List.of(), impatient.run(AgentOffer.TTL_S + 1));
+        assertEquals("remove n3", impatient.run(10).get(0));
+    }
+
     @Test
     void doesNotRemoveRunningMemberForAgentWithItsName() {
         threeVoters();
