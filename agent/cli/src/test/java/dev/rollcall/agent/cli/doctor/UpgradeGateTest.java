@@ -43,7 +43,7 @@ class UpgradeGateTest {
         "other,    alive,    3, 2000, passing,  200, does not list other",
         "side,     vanished, 3, 2000, passing,  200, listed as vanished",
         "side,     alive,    2, 2000, passing,  200, does not run 3 yet",
-        "side,     alive,    3, 1000, passing,  200, 0 of its 1 instances",
+        "side,     alive,    3, 1000, passing,  200, since its start: 0 of 1",
         "side,     alive,    3, 2000, passing,  503, cannot be examined",
         "side,     alive,    3, 2000, starting, 200, gets no traffic yet",
         "side,     alive,    3, 2000, draining, 200, drain --undo"
