@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Syncs 1,000 and 10,000 endpoints with the memory of the chart's container, and prints the figures of {@code BENCHMARKS.md}. */
+/** Syncs 1,000 and 10,000 endpoints with the memory of the chart's container, and prints its delay and its use of memory. */
 @LongTest
 class SyncScaleIT {
     private static final int CHANGES = Integer.getInteger("sync.changes", 50);
