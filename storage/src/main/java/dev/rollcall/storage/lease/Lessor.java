@@ -64,7 +64,10 @@ public final class Lessor {
     private long electedAt;
     private List<Lease> inFlight = List.of();
     private long now;
-    private ReturningAgents agents = new ReturningAgents(0);
+    /** The last time of an outage. The start of this member counts as one, because all voters may have restarted. */
+    private long outageAt;
+
+    private ReturningAgents agents = new ReturningAgents(0, 0);
     private long term;
     /** Keys that may expire now; negative after a lease with more keys than allowed. */
     private int allowance;
@@ -115,11 +118,16 @@ public final class Lessor {
     /** Stops all timers. Called when this member is no longer the leader. */
     public void resign() {
         term = 0;
-        agents = new ReturningAgents(now);
+        agents = new ReturningAgents(now, outageAt);
         firstUntimed = null;
         slots.clear();
         queue.clear();
         inFlight = List.of();
+    }
+
+    /** Notes that the cluster is out of service now, so that its agents may return slowly. */
+    public void noteOutage() {
+        outageAt = now;
     }
 
     public boolean leading() {

@@ -23,11 +23,17 @@ public final class LeaderLeases {
     /** A batch with a lease whose expiry is being committed. It is processed again after the next applied batch. */
     private record Deferred(LeaseRenewalBatch batch, Consumer<LeaseRenewalResult> responder) {}
 
+    /** A longer time without a leader is an outage, not a usual election. */
+    private static final int OUTAGE_TICKS = 5 * Lessor.TICKS_PER_SECOND;
+
     private final Lessor lessor;
     private final ObjLongConsumer<byte[]> expirer;
     private List<Deferred> deferred = new ArrayList<>();
     /** Term in which this member is leader, even before its no-op is applied; 0 if it is not. */
     private long term;
+
+    private boolean hasLeader;
+    private long leaderlessTicks;
 
     /**
      * @param expirer proposes lease expiries for a term on the raft thread, which calls {@link #expiryNotProposed} if this
@@ -39,6 +45,7 @@ public final class LeaderLeases {
     }
 
     public void leadership(SoftState now) {
+        hasLeader = now.leader() != 0;
         term = now.role() == Role.LEADER ? now.term() : 0;
         if (lessor.leading() && lessor.term() != term) {
             lessor.resign();
@@ -53,6 +60,10 @@ public final class LeaderLeases {
     }
 
     public void tick() {
+        leaderlessTicks = hasLeader ? 0 : leaderlessTicks + 1;
+        if (leaderlessTicks > OUTAGE_TICKS) {
+            lessor.noteOutage();
+        }
         List<LeaseExpiry.Item> due = lessor.tick();
         if (!due.isEmpty()) {
             expirer.accept(new LeaseExpiry(due).encode(), lessor.term());
