@@ -21,6 +21,7 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.http.HttpResponse;
@@ -157,13 +158,13 @@ class GatewayFilesIT {
     @ParameterizedTest
     @MethodSource({"filesWithStandby", "filesWithEjection", "filesWithRetriesOnly"})
     void repeatsAPostOnlyIfItWasNotSent(String file) throws Exception {
-        HttpServer first = instance(4, failing(request -> request.connection().close()));
+        Instance first = instance(4, failing(request -> request.connection().close()));
         instance(5, failing(request -> request.connection().close()));
         startWithBothInstances(file);
         assertTrue(statuses(1, "POST /web/fail").get(0) >= 502);
         assertEquals(1, posts.get());
 
-        stopInstance(first);
+        first.stop();
         assertEquals(Collections.nCopies(6, 205), statuses(6, "POST /web/"));
         assertEquals(7, posts.get());
     }
@@ -193,27 +194,27 @@ class GatewayFilesIT {
     @ParameterizedTest
     @MethodSource("filesWithStandby")
     void usesTheStandbyOnlyWhenNoLocalInstanceIsLeft(String file) throws Exception {
-        HttpServer first = instance(4, SUCCEED);
-        HttpServer second = instance(5, SUCCEED);
+        Instance first = instance(4, SUCCEED);
+        Instance second = instance(5, SUCCEED);
         addStandby();
         startWithBothInstances(file);
-        stopInstance(first);
+        first.stop();
         assertEquals(Collections.nCopies(30, 205), statuses(30, "POST /web/"));
-        stopInstance(second);
+        second.stop();
         assertEquals(Set.of(202, 203), Set.copyOf(statuses(10, "POST /web/")));
     }
 
     @Test
     void traefikUsesTheStandbyOnceItsChecksFail() throws Exception {
-        HttpServer first = instance(4, SUCCEED);
-        HttpServer second = instance(5, SUCCEED);
+        Instance first = instance(4, SUCCEED);
+        Instance second = instance(5, SUCCEED);
         addStandby();
         startWithBothInstances(TRAEFIK_TEMPLATE);
 
-        stopInstance(first);
+        first.stop();
         assertEquals(Collections.nCopies(30, 205), statuses(30, "POST /web/"));
 
-        stopInstance(second);
+        second.stop();
         awaitStatus(202, "/web/");
         awaitStatus(203, "/web/");
     }
@@ -227,18 +228,18 @@ class GatewayFilesIT {
                 "sidecar-examples/nginx/nginx.conf"
             })
     void passesEachFailureOnWithoutResilience(String file) throws Exception {
-        HttpServer first = instance(4, SUCCEED);
+        Instance first = instance(4, SUCCEED);
         instance(5, SUCCEED);
         addStandby();
         options.add("--no-resilience");
         startWithBothInstances(file);
-        stopInstance(first);
+        first.stop();
         List<Integer> statuses = statuses(30, "GET /web/");
         assertEquals(15, statuses.stream().filter(status -> status >= 502).count());
     }
 
     /** Starts an instance at 127.0.0.N. It keeps no idle connection, on which a request could meet its end. */
-    private HttpServer instance(int host, Handler<HttpServerRequest> handler) {
+    private Instance instance(int host, Handler<HttpServerRequest> handler) {
         HttpServer server = Await.value(vertx.createHttpServer()
                 .requestHandler(request -> {
                     posts.addAndGet(request.method().equals(HttpMethod.POST) ? 1 : 0);
@@ -246,13 +247,25 @@ class GatewayFilesIT {
                     handler.handle(request);
                 })
                 .listen(agent.clientPort(), "127.0.0." + host));
-        resources.push(() -> stopInstance(server));
-        register("web", "w" + host, "127.0.0." + host, 1);
-        return server;
+        Instance instance = new Instance(server, "127.0.0." + host);
+        resources.push(instance::stop);
+        register("web", "w" + host, instance.address(), 1);
+        return instance;
     }
 
-    private static void stopInstance(HttpServer server) {
-        Await.value(server.close());
+    private record Instance(HttpServer server, String address) {
+        /** A closed server accepts connections until its selector runs again. A POST sent on one would fail without a retry. */
+        void stop() {
+            Await.value(server.close());
+            Await.until(address + " refuses connections", () -> {
+                try {
+                    new Socket(address, agent.clientPort()).close();
+                    return false;
+                } catch (ConnectException refused) {
+                    return true;
+                }
+            });
+        }
     }
 
     private static Handler<HttpServerRequest> failing(Handler<HttpServerRequest> failure) {
