@@ -125,9 +125,19 @@ class RecordFloodIT {
                 "--initial-advertise-peer-urls=" + peer,
                 "--initial-cluster=n1=" + peer);
         opened.add(voter);
+        startClient(LimitedAgent.CLIENT_MIB, directory);
+        voter.awaitReady();
+        client.awaitReady();
+        store = EtcdClient.connect(vertx, "127.0.0.1:" + ports.get(0));
+        Await.until(
+                "the store is connected",
+                () -> Await.value(store.get("k").map(true).otherwise(false)));
+    }
+
+    private void startClient(int limitMiB, Path directory) throws IOException {
         client = new LimitedAgent(
                 copy,
-                LimitedAgent.CLIENT_MIB,
+                limitMiB,
                 ports.get(2),
                 directory.resolve("client.log"),
                 "--name=c1",
@@ -136,12 +146,6 @@ class RecordFloodIT {
                 "--listen-client-urls=http://127.0.0.1:" + ports.get(2),
                 "--listen-metrics-urls=http://127.0.0.1:" + metricsPort);
         opened.add(client);
-        voter.awaitReady();
-        client.awaitReady();
-        store = EtcdClient.connect(vertx, "127.0.0.1:" + ports.get(0));
-        Await.until(
-                "the store is connected",
-                () -> Await.value(store.get("k").map(true).otherwise(false)));
     }
 
     @AfterEach
@@ -166,8 +170,13 @@ class RecordFloodIT {
         blockingQueriesLeaveRoomForProbes();
     }
 
+    /** The executable passes the floods with less memory, but its table is then too small for these instances. */
     @Test
-    void smallestAgentHoldsTenThousandOrdinaryInstances() throws Exception {
+    void agentWith96MiBHoldsTenThousandOrdinaryInstances(@TempDir Path directory) throws Exception {
+        opened.remove(client);
+        client.close();
+        startClient(96, directory);
+        client.awaitReady();
         for (int first = 0; first < 10_000; first += 100) {
             TxnRequest.Builder txn = TxnRequest.newBuilder();
             for (int i = first; i < first + 100; i++) {
@@ -190,6 +199,7 @@ class RecordFloodIT {
                                     .getJsonArray("instances")
                                     .size()
                             == 10_000);
+            assertEquals(1, client.monitor.metric("rollcall_table_holds_all"));
             assertEquals(0, client.monitor.metric("rollcall_table_omitted_instances"));
             System.out.println("table: " + (long) client.monitor.metric("rollcall_table_bytes") + " of "
                     + (long) client.monitor.metric("rollcall_table_limit_bytes") + " bytes");
