@@ -106,11 +106,6 @@
           <scope>test</scope>
         </dependency>
         <dependency>
-          <groupId>com.tngtech.archunit</groupId>
-          <artifactId>archunit-junit5</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <!-- Applies and compiles the mutants of the simulator. -->
           <groupId>dev.rollcall</groupId>
           <artifactId>rollcall-raft</artifactId>

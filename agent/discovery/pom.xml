@@ -137,11 +137,6 @@
           <scope>test</scope>
         </dependency>
         <dependency>
-          <groupId>com.tngtech.archunit</groupId>
-          <artifactId>archunit-junit5</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <groupId>dev.rollcall</groupId>
           <artifactId>rollcall-net</artifactId>
           <type>test-jar</type>

@@ -65,11 +65,6 @@
       </activation>
       <dependencies>
         <dependency>
-          <groupId>com.tngtech.archunit</groupId>
-          <artifactId>archunit-junit5</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <groupId>io.vertx</groupId>
           <artifactId>vertx-core</artifactId>
           <scope>test</scope>
