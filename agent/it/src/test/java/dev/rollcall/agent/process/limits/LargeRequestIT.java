@@ -68,7 +68,7 @@ class LargeRequestIT {
     }
 
     private LiveCluster start() {
-        // On a busy machine, a member can need more than the default second for one such entry, and an election fails the put.
+        // On a busy machine, one such entry can take more than the default second, and an election fails the put.
         List<String> flags = List.of("--max-request-bytes=" + REQUEST_BYTES, "--election-timeout=5000");
         LiveCluster cluster = new LiveCluster(directory, flags);
         NAMES.forEach(name -> cluster.node(name).jvm = List.of("-Xmx320m"));
