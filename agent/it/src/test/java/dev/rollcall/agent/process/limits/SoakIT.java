@@ -190,6 +190,8 @@ class SoakIT {
                         .body()
                         .lines()
                         .filter(line -> !line.startsWith("#"))
+                        // The first call of a method can come late, and adds all its buckets and status codes at once.
+                        .filter(line -> !line.contains("_bucket{") && !line.contains("grpc_code="))
                         .count();
             case FILES -> files(data).count();
             case FILE_KIB -> files(data).mapToLong(File::length).sum() >> 10;
