@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.api.LoggedLines;
 import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.fixture.Await;

@@ -3,6 +3,7 @@ package dev.rollcall.agent.dns;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.api.LoggedLines;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -16,9 +16,13 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** An HTTP request as adapters pass it to discovery: who has sent it, and whether it is still open. */
 public final class ApiRequest {
+    private static final Logger LOG = LoggerFactory.getLogger(ApiRequest.class);
+
     final RoutingContext context;
 
     private ApiRequest(RoutingContext context) {
@@ -114,7 +118,12 @@ public final class ApiRequest {
     /** Runs a task that sends the body, unless the request asks only for headers. */
     public void respond(Supplier<Future<Void>> body) {
         (context.request().method().equals(HttpMethod.HEAD) ? context.response().end() : body.get())
-                .onFailure(this::fail);
+                .onFailure(cause -> {
+                    if (context.response().headWritten()) {
+                        LOG.warn("HTTP API: the response to {} is cut off: {}", route(), cause.getMessage());
+                    }
+                    fail(cause);
+                });
     }
 
     /** See {@link PartStream#send}. */

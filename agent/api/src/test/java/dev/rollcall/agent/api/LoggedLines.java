@@ -1,4 +1,4 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.api;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -9,11 +9,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
 /** Collects the messages that one class logs. */
-final class LoggedLines extends AppenderBase<ILoggingEvent> implements AutoCloseable {
+public final class LoggedLines extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     private final List<String> lines = new CopyOnWriteArrayList<>();
     private final Logger logger;
 
-    LoggedLines(Class<?> source) {
+    public LoggedLines(Class<?> source) {
         logger = (Logger) LoggerFactory.getLogger(source);
         start();
         logger.addAppender(this);
@@ -21,7 +21,7 @@ final class LoggedLines extends AppenderBase<ILoggingEvent> implements AutoClose
         logger.setLevel(Level.INFO);
     }
 
-    List<String> lines() {
+    public List<String> lines() {
         return lines;
     }
 
