@@ -108,9 +108,11 @@ public final class ApiRequest {
         }
     }
 
-    /** Sends an error, unless the response has begun. */
+    /** Sends an error. If the response has begun, only the log can have the reason. */
     public void fail(Throwable cause) {
-        if (!context.response().headWritten()) {
+        if (context.response().headWritten()) {
+            LOG.warn("HTTP API: the response to {} is cut off: {}", route(), cause.getMessage());
+        } else {
             context.fail(cause);
         }
     }
@@ -118,12 +120,7 @@ public final class ApiRequest {
     /** Runs a task that sends the body, unless the request asks only for headers. */
     public void respond(Supplier<Future<Void>> body) {
         (context.request().method().equals(HttpMethod.HEAD) ? context.response().end() : body.get())
-                .onFailure(cause -> {
-                    if (context.response().headWritten()) {
-                        LOG.warn("HTTP API: the response to {} is cut off: {}", route(), cause.getMessage());
-                    }
-                    fail(cause);
-                });
+                .onFailure(this::fail);
     }
 
     /** See {@link PartStream#send}. */

@@ -15,6 +15,7 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -59,13 +60,14 @@ public final class Forwarding {
         }
         long timeoutMs =
                 request.params().contains("index") ? BLOCKING_TIMEOUT_MS : outage ? OUTAGE_TIMEOUT_MS : TIMEOUT_MS;
-        voter.send(request.method(), uri(request), headers, timeoutMs, sent -> {
+        Progress progress = new Progress();
+        voter.send(request.method(), uri(request), headers, timeoutMs, progress::isAdvancing, sent -> {
                     ClientDisconnect.handle(context.response(), sent::reset);
                     onRevoked.accept(sent::reset);
                 })
                 .transform(response -> {
                     if (response.succeeded()) {
-                        return relay(context, response.result());
+                        return relay(context, response.result(), progress);
                     }
                     if (!context.response().closed()) {
                         withoutVoter.run();
@@ -85,7 +87,8 @@ public final class Forwarding {
                         .collect(Collectors.joining("&"));
     }
 
-    private static Future<Void> relay(RoutingContext context, HttpClientResponse response) {
+    private static Future<Void> relay(RoutingContext context, HttpClientResponse response, Progress progress) {
+        progress.received();
         context.response().setStatusCode(response.statusCode());
         response.headers().forEach((name, value) -> {
             String lower = name.toLowerCase(Locale.ROOT);
@@ -97,20 +100,50 @@ public final class Forwarding {
             response.resume();
             return context.response().end().otherwiseEmpty();
         }
-        return PartStream.send(context, () -> false, new Body(response)).andThen(ended -> {
-            if (!response.end().isComplete()) {
-                response.request().reset();
-            }
-        });
+        return PartStream.send(context, () -> false, new Body(response, progress))
+                .andThen(ended -> {
+                    if (!response.end().isComplete()) {
+                        response.request().reset();
+                    }
+                });
+    }
+
+    /**
+     * An agent moves to another member as soon as its voter pauses. A response that has begun cannot be repeated there, so it is
+     * given up only if the voter also stays silent.
+     */
+    private static final class Progress {
+        private volatile boolean begun;
+        private volatile boolean waiting;
+        private volatile long sinceNanos;
+
+        void awaitPart() {
+            sinceNanos = System.nanoTime();
+            waiting = true;
+        }
+
+        void received() {
+            waiting = false;
+            begun = true;
+        }
+
+        boolean isAdvancing() {
+            return begun && (!waiting || System.nanoTime() - sinceNanos < TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS));
+        }
     }
 
     private static final class Body implements PartStream.Source {
         private final HttpClientResponse response;
+        private final Progress progress;
         private Promise<@Nullable Buffer> next = Promise.promise();
 
-        Body(HttpClientResponse response) {
+        Body(HttpClientResponse response, Progress progress) {
             this.response = response;
-            response.handler(part -> next.tryComplete(part));
+            this.progress = progress;
+            response.handler(part -> {
+                progress.received();
+                next.tryComplete(part);
+            });
             response.end().onComplete(end -> next.tryComplete(null), cause -> next.tryFail(lost()));
         }
 
@@ -120,6 +153,7 @@ public final class Forwarding {
                 return response.end().failed() ? Future.failedFuture(lost()) : stream.write(Buffer.buffer(), true);
             }
             next = Promise.promise();
+            progress.awaitPart();
             response.fetch(1);
             return next.future().compose(part -> stream.write(part == null ? Buffer.buffer() : part, part == null));
         }

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -73,11 +74,17 @@ public final class VoterClient {
      * Sends a request, which is reset when the agent moves to another member. Fails if no voter responds to it.
      *
      * @param timeoutMs limit of the time until the response begins
+     * @param advancing whether the response is worth waiting for, although the agent has moved
      * @param onSent receives the request, to reset it
      * @return a paused response, which has to be read or reset
      */
     public Future<HttpClientResponse> send(
-            HttpMethod method, String uri, MultiMap headers, long timeoutMs, Consumer<HttpClientRequest> onSent) {
+            HttpMethod method,
+            String uri,
+            MultiMap headers,
+            long timeoutMs,
+            BooleanSupplier advancing,
+            Consumer<HttpClientRequest> onSent) {
         String current = member.get();
         boolean search = uri.startsWith(SEARCH_PATH);
         Long since = missing.get(search);
@@ -98,7 +105,7 @@ public final class VoterClient {
         }
         return client(endpoint.tls()).request(options).compose(request -> {
             long timer = vertx.setPeriodic(FAILOVER_CHECK_MS, id -> {
-                if (!current.equals(member.get())) {
+                if (!current.equals(member.get()) && !advancing.getAsBoolean()) {
                     vertx.cancelTimer(id);
                     request.reset();
                 }
@@ -123,7 +130,7 @@ public final class VoterClient {
 
     /** Returns the body of a response with status 200. */
     public Future<Buffer> get(String uri, long timeoutMs) {
-        return send(HttpMethod.GET, uri, MultiMap.caseInsensitiveMultiMap(), timeoutMs, request -> {})
+        return send(HttpMethod.GET, uri, MultiMap.caseInsensitiveMultiMap(), timeoutMs, () -> false, request -> {})
                 .compose(response -> response.resume().body().expecting(body -> response.statusCode() == 200));
     }
 
