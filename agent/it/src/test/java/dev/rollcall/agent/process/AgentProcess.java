@@ -1,5 +1,6 @@
 package dev.rollcall.agent.process;
 
+import dev.rollcall.registry.fixture.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -9,8 +10,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** An agent in its own operating system process, which can be started, stopped and killed repeatedly. */
@@ -182,6 +185,15 @@ public final class AgentProcess implements AutoCloseable {
         }
         process.destroy();
         return awaitExit();
+    }
+
+    /** Waits for a condition of this agent, such as "is ready". A failure has the log up to the end of the wait. */
+    public void await(String what, Callable<Boolean> condition) {
+        try {
+            Await.until(name + " " + what, condition);
+        } catch (ConditionTimeoutException timeout) {
+            throw new AssertionError("expected that " + name + " " + what + "; its log:\n" + log(), timeout);
+        }
     }
 
     /** Waits for the process to exit. */

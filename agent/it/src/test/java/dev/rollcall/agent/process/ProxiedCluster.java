@@ -83,15 +83,15 @@ public final class ProxiedCluster implements AutoCloseable {
         }
         for (int i = 0; i < size(); i++) {
             int at = i;
-            Await.until(
-                    agents.get(i) + " serves requests; its log:\n"
-                            + agents.get(i).log(),
-                    () -> clients.get(at)
-                            .getKVClient()
-                            .get(Writers.bytes("x"))
-                            .get(CALL_S, TimeUnit.SECONDS)
-                            .getKvs()
-                            .isEmpty());
+            agents.get(i)
+                    .await(
+                            "serves requests",
+                            () -> clients.get(at)
+                                    .getKVClient()
+                                    .get(Writers.bytes("x"))
+                                    .get(CALL_S, TimeUnit.SECONDS)
+                                    .getKvs()
+                                    .isEmpty());
         }
         Await.until(
                 "all members are listed by name",

@@ -132,9 +132,12 @@ class SecureClusterIT {
     }
 
     private void awaitReady(int member) {
-        Await.until(
-                "n" + member + " is ready; its log:\n" + agents.get(member).log(),
-                () -> curl(member, "/readyz", certificate("certs")).output().startsWith("ok"));
+        agents.get(member)
+                .await(
+                        "is ready",
+                        () -> curl(member, "/readyz", certificate("certs"))
+                                .output()
+                                .startsWith("ok"));
     }
 
     @Test

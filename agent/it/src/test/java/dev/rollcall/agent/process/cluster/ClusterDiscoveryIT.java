@@ -7,7 +7,6 @@ import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import java.nio.charset.StandardCharsets;
@@ -46,9 +45,7 @@ class ClusterDiscoveryIT {
                 voter.start();
             }
             for (AgentProcess voter : started) {
-                Await.until(
-                        voter + " is ready: " + voter.log(),
-                        () -> voter.log().contains("ready to serve client requests"));
+                voter.await("is ready", () -> voter.log().contains("ready to serve client requests"));
             }
             AgentProcess late = voter("late", directory, url);
             late.start();

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -143,10 +142,6 @@ class MemberNamesIT {
 
     /** Waits until the agent reads from the store. */
     private void awaitReady(AgentProcess agent, String url) {
-        try {
-            Await.until(agent + " is ready", () -> network.get(url + "/readyz").startsWith("ok"));
-        } catch (ConditionTimeoutException e) {
-            throw new AssertionError(agent + " is not ready; its log:\n" + agent.log(), e);
-        }
+        agent.await("is ready", () -> network.get(url + "/readyz").startsWith("ok"));
     }
 }

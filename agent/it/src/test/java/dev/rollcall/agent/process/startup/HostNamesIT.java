@@ -106,18 +106,18 @@ class HostNamesIT {
         Await.until("a voter cannot resolve a name", () -> agents.get(0).log().contains("cannot be resolved"));
 
         hosts("127.0.0.1 localhost my_app_0 my_app_1 my_app_2 my_web_1");
-        Await.until(
-                "the service is registered; the log:\n" + sidecar.log(),
+        sidecar.await(
+                "registers the service",
                 () -> get("127.0.0.1", PORTS.get(2 * VOTERS), "/v1/services/web")
                         .contains("\"status\":\"passing\""));
 
         agents.get(0).kill();
         hosts("127.0.0.1 localhost my_app_1 my_app_2 my_web_1\n127.0.0.2 my_app_0");
         start(voter(0, "127.0.0.2", String.join(",", members)));
-        Await.until(
-                "the member rejoins at its new address; its log:\n"
-                        + agents.get(0).log(),
-                () -> get("127.0.0.2", PORTS.get(0), "/readyz").startsWith("ok"));
+        agents.get(0)
+                .await(
+                        "rejoins at its new address",
+                        () -> get("127.0.0.2", PORTS.get(0), "/readyz").startsWith("ok"));
 
         List<String> command = new ArrayList<>(ownHosts());
         command.addAll(AgentProcess.rollcall());

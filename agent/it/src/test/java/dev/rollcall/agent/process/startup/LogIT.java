@@ -105,8 +105,8 @@ class LogIT {
                 return list.headers().firstValueAsLong("Age").orElse(0) >= 10;
             });
             voter.start();
-            Await.until(
-                    "the end of the outage is logged: " + agent.log(),
+            agent.await(
+                    "logs the end of the outage",
                     () -> agent.log().contains(" INFO  OutageWatch: outage ended: store, for "));
             List<String> warnings =
                     agent.log().lines().filter(line -> !line.contains(" INFO ")).toList();
