@@ -81,10 +81,9 @@ public final class SingleAttemptWriters implements AutoCloseable {
         return Set.copyOf(texts);
     }
 
-    /** Waits for another write with an unknown outcome. */
-    public void awaitUnknownOutcome() {
-        long before = unknown.get();
-        Await.until("a write has an unknown outcome", () -> unknown.get() > before);
+    /** Number of writes with an unknown outcome until now. */
+    public long unknownOutcomes() {
+        return unknown.get();
     }
 
     private void write(String url) {

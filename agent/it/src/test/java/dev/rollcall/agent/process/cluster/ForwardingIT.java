@@ -116,7 +116,12 @@ class ForwardingIT {
                                     && to != spared
                                     && ((fault.fromLeader && from == leader) || (fault.toLeader && to == leader)));
                     writers.awaitAcknowledged(WRITES_BETWEEN);
-                    writers.awaitUnknownOutcome();
+                    long unknown = writers.unknownOutcomes();
+                    // If the spared member wins an election, all members reach the leader again and no write fails.
+                    Await.until(
+                            "a write has an unknown outcome under " + fault + ", or the spared member leads",
+                            () -> writers.unknownOutcomes() > unknown
+                                    || (spared >= 0 && cluster.leaderReportedBy(spared) == spared));
                     cluster.heal();
                 }
                 writers.awaitAcknowledged(WRITES_BETWEEN);
