@@ -536,7 +536,8 @@ class PeersTest {
         one.removed.add(2L);
         one.peers.members(Map.of(1L, List.of(url(1))));
         assertEquals("refused by 1 REMOVED", two.next());
-        assertFalse(one.peers.isConnectedFor(2, 0));
+        // A stream that is still connecting is refused at once, while the connected ones linger.
+        Await.until("the removed member is disconnected", () -> !one.peers.isConnectedFor(2, 0));
     }
 
     @Test
