@@ -55,7 +55,8 @@ class ConsulNodesIT {
                 .withArguments(flags);
         agents.add(agent);
         agent.start();
-        callers.awaitStatus(200, Who.LOCAL, ports.get(number), "GET /v1/services");
+        // A new member answers lookups before it has published its name, without which it is no node.
+        callers.awaitStatus(200, Who.LOCAL, ports.get(number), "GET /readyz");
         return agent;
     }
 

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class SpringExampleIT {
     private static final Path JAR = Path.of("../../sidecar-examples/spring/target/spring-example.jar");
+    private static final String STARTED = ": Started ";
 
     @Test
     void applicationsFindEachOther(@TempDir Path directory) throws Exception {
@@ -38,6 +39,8 @@ class SpringExampleIT {
             monitor.awaitReady();
             try (Program one = spring(first, agent);
                     Program two = spring(second, agent)) {
+                one.await(STARTED);
+                two.await(STARTED);
                 Await.until(
                         "both applications are called by name",
                         () -> responses(first).equals(Set.of(hello(first), hello(second))));
@@ -78,6 +81,7 @@ class SpringExampleIT {
             callers.ok(api, "auth", "grant-service", "hello", root[0], root[1]);
             String token = callers.ok(api, "token", "create", "hello", root[0], root[1]);
             try (Program application = spring(port, agent, "--spring.cloud.consul.discovery.acl-token=" + token)) {
+                application.await(STARTED);
                 Await.until(
                         "the application is called by name",
                         () -> responses(port).equals(Set.of(hello(port))));
