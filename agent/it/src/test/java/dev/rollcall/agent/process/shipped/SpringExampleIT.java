@@ -17,12 +17,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the Spring Boot example, which registers and finds services with Spring Cloud Consul. Skipped unless it has been built:
  * {@code mvn -f sidecar-examples/spring package}.
  */
+@Timeout(600)
 class SpringExampleIT {
     private static final Path JAR = Path.of("../../sidecar-examples/spring/target/spring-example.jar");
     private static final String STARTED = ": Started ";
