@@ -9,7 +9,9 @@ import dev.rollcall.registry.model.SiteDirectory;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
+import io.netty.util.concurrent.EventExecutor;
 import io.vertx.core.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +35,21 @@ final class DnsService {
          * @param ttlSeconds how long the response may be cached
          */
         void send(ByteBuf response, int ttlSeconds);
+
+        /** Returns a handler that calls another one only on the event loop of its socket, to which its state is confined. */
+        static ResponseHandler on(EventExecutor loop, ResponseHandler confined) {
+            return (response, ttlSeconds) -> {
+                if (loop.inEventLoop()) {
+                    confined.send(response, ttlSeconds);
+                    return;
+                }
+                try {
+                    loop.execute(() -> confined.send(response, ttlSeconds));
+                } catch (RejectedExecutionException closed) {
+                    response.release();
+                }
+            };
+        }
     }
 
     private record Request(DnsQuery query, int limit, ByteBuf out, ResponseHandler handler, long startNanos) {}

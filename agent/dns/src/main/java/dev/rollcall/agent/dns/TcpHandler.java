@@ -1,5 +1,6 @@
 package dev.rollcall.agent.dns;
 
+import dev.rollcall.agent.dns.DnsService.ResponseHandler;
 import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.dns.DnsResponse;
 import io.netty.buffer.ByteBuf;
@@ -54,7 +55,8 @@ final class TcpHandler extends SimpleChannelInboundHandler<ByteBuf> {
         }
         inFlight++;
         ByteBuf out = context.alloc().ioBuffer(INITIAL_RESPONSE_BYTES).writeZero(LENGTH_BYTES);
-        service.handle(query, DnsResponse.MAX_TCP_BYTES, out, (response, ttl) -> send(context, response));
+        ResponseHandler reply = (response, ttl) -> send(context, response);
+        service.handle(query, DnsResponse.MAX_TCP_BYTES, out, ResponseHandler.on(context.executor(), reply));
         readNext(context);
     }
 

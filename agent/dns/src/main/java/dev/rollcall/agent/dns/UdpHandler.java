@@ -1,5 +1,6 @@
 package dev.rollcall.agent.dns;
 
+import dev.rollcall.agent.dns.DnsService.ResponseHandler;
 import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.dns.DnsResponse;
 import io.netty.buffer.ByteBuf;
@@ -35,8 +36,8 @@ final class UdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
             return;
         }
         int limit = DnsResponse.udpLimit(query);
-        service.handle(
-                query, limit, context.alloc().ioBuffer(limit), (response, ttl) -> send(context, response, client));
+        ResponseHandler reply = (response, ttl) -> send(context, response, client);
+        service.handle(query, limit, context.alloc().ioBuffer(limit), ResponseHandler.on(context.executor(), reply));
     }
 
     private void send(ChannelHandlerContext context, ByteBuf response, InetSocketAddress client) {
