@@ -24,6 +24,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.io.DataInputStream;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -96,10 +97,10 @@ class LateAnswerTest {
                 client.getOutputStream().write(new byte[] {0, (byte) QUERY.length});
                 client.getOutputStream().write(QUERY);
             }
+            DataInputStream responses = new DataInputStream(client.getInputStream());
             for (int i = 0; i < count; i++) {
                 lists.deliver();
-                byte[] length = client.getInputStream().readNBytes(2);
-                byte[] response = client.getInputStream().readNBytes(length[0] << 8 | length[1] & 0xFF);
+                byte[] response = responses.readNBytes(responses.readUnsignedShort());
                 assertEquals(NXDOMAIN, response[3] & 0xF);
             }
         } finally {
