@@ -545,9 +545,12 @@ public final class EndpointTable implements Lookup {
     @API(status = API.Status.INTERNAL)
     public void overrule(Instance latest, boolean written) {
         loop.run(() -> {
-            if (model.doubts.overrule(latest, written) && ready().succeeded()) {
-                publish(model.applyDoubts(Set.of(latest.service())), false);
-                review.runSoon();
+            if (model.doubts.overrule(latest, written)) {
+                // A table has its lists before it is ready, while it waits for those of other sites.
+                applyDoubts(Set.of(latest.service()));
+                if (ready().succeeded()) {
+                    review.runSoon();
+                }
             }
         });
     }
@@ -603,7 +606,11 @@ public final class EndpointTable implements Lookup {
     }
 
     void applyDoubts(Doubt.Reason reason, Doubts.Reaches reaches) {
-        Set<String> changed = model.applyDoubts(model.doubts.update(reason, reaches));
+        applyDoubts(model.doubts.update(reason, reaches));
+    }
+
+    private void applyDoubts(Set<String> services) {
+        Set<String> changed = model.applyDoubts(services);
         if (!changed.isEmpty()) {
             publish(changed, false);
         }
