@@ -44,12 +44,15 @@ class StoredDataIT {
                 Files.writeString(services, saved);
             }
             // The stored alarm keeps the agent from writing, so the next start must find the same state.
-            try (StoreClient store = start(agent, expected)) {
+            start(agent);
+            assertFailsOver(release, expected, agent);
+            try (StoreClient store = connect(agent, expected)) {
                 assertCurrentState(release, expected, agent, store);
             }
             agent.kill();
             for (boolean restarted : new boolean[] {false, true}) {
-                try (StoreClient store = start(agent, expected)) {
+                start(agent);
+                try (StoreClient store = connect(agent, expected)) {
                     assertHistory(release, expected, store, restarted);
                     if (!restarted) { // without the alarm, the agent moves its own services to a new lease
                         assertCurrentState(release, expected, agent, store);
@@ -134,7 +137,11 @@ class StoredDataIT {
         try (OtherSite unused = new OtherSite(directory);
                 AgentProcess agent = agent(directory)) {
             for (boolean restarted : new boolean[] {false, true}) {
-                try (StoreClient store = start(agent, expected)) {
+                start(agent);
+                if (!restarted) {
+                    assertFailsOver(release, expected, agent);
+                }
+                try (StoreClient store = connect(agent, expected)) {
                     assertHistory(release, expected, store, restarted);
                     assertCurrentState(release, expected, agent, store);
                     store.put("written", "by this build", 0);
@@ -167,13 +174,16 @@ class StoredDataIT {
                 .withArguments("--enable-script-checks", "--auto-compaction-retention=0", "--drain-delay=0s");
     }
 
-    private static StoreClient start(AgentProcess agent, JsonObject expected) {
+    private static void start(AgentProcess agent) {
         agent.start();
         AgentMonitor monitor = new AgentMonitor(agent.clientPort());
         Await.until(
                 "the agent is ready",
                 () -> !agent.alive() || monitor.get("/readyz").statusCode() == 200);
         assertTrue(agent.alive(), agent::log);
+    }
+
+    private static StoreClient connect(AgentProcess agent, JsonObject expected) {
         StoreClient store = new StoreClient(agent.clientPort());
         if (expected.getBoolean("users")) {
             if (expected.containsKey("token")) {
@@ -203,13 +213,27 @@ class StoredDataIT {
                         .anyMatch(pair -> pair.getKey().toStringUtf8().equals("written")));
     }
 
+    /**
+     * Must follow the first start at once. The other site does not run, so its link is lost within seconds, and its copies then no
+     * longer join local endpoints.
+     */
+    private static void assertFailsOver(Release release, JsonObject expected, AgentProcess agent) throws IOException {
+        if (release.since(StoredRouting.SINCE)) {
+            String page = StoredRouting.FAILOVER_PAGE;
+            awaitPage(agent, page, expected.getJsonObject("pages").getValue(page));
+            StoredRouting.assertFailsOver(agent);
+        }
+    }
+
     private static void assertCurrentState(Release release, JsonObject expected, AgentProcess agent, StoreClient store)
             throws IOException {
         assertContains("leases", expected.getJsonObject("content").getValue("leases"), StoredData.leases(store));
-        expected.getJsonObject("pages").forEach(page -> awaitPage(agent, page.getKey(), page.getValue()));
+        JsonObject pages = expected.getJsonObject("pages").copy();
         if (release.since(StoredRouting.SINCE)) {
+            pages.getJsonObject(StoredRouting.FAILOVER_PAGE).remove("failedOverTo"); // see assertFailsOver
             StoredRouting.assertEffects(agent);
         }
+        pages.forEach(page -> awaitPage(agent, page.getKey(), page.getValue()));
     }
 
     private static void awaitPage(AgentProcess agent, String path, Object expected) {

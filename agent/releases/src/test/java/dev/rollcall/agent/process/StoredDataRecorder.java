@@ -110,6 +110,7 @@ class StoredDataRecorder {
                 registerInstance(release, directory, monitor, consul);
                 if (routing) {
                     StoredRouting.write(release, voter, west, directory);
+                    StoredRouting.assertFailsOver(voter);
                     StoredRouting.assertEffects(voter);
                     StoredRouting.RECORDS.forEach(prefix -> awaitKey(store, prefix));
                 }
@@ -164,6 +165,7 @@ class StoredDataRecorder {
                 files.put(StoredData.SNAPSHOT, store.snapshot());
             }
             if (routing) {
+                StoredRouting.assertFailsOver(voter);
                 StoredRouting.assertEffects(voter);
                 expected.getJsonObject("pages").mergeIn(withoutIndexes(voter, StoredRouting.PAGES));
                 west.voter.terminate();

@@ -42,10 +42,12 @@ final class StoredRouting {
             "rollcall/imports/k8s/state",
             "rollcall/imports/k8s/owner");
 
+    static final String FAILOVER_PAGE = "/v1/services/billing/failover";
+
     static final List<String> PAGES = List.of(
             "/v1/services/shop?all=true",
             "/v1/services/shop/split",
-            "/v1/services/billing/failover",
+            FAILOVER_PAGE,
             "/v1/services/billing?site=west&all=true",
             "/v1/services/pods",
             "/v1/services/Own_Api:grpc",
@@ -131,6 +133,10 @@ final class StoredRouting {
     /** The stored copies and imports suffice for these lists: neither the other site nor the sync has to run. */
     static void assertEffects(AgentProcess voter) {
         EFFECTS.forEach((target, expected) -> awaitEndpoints(voter, target, expected));
+    }
+
+    /** A service with too few endpoints gets the stored copies, as long as their link does not count as lost. */
+    static void assertFailsOver(AgentProcess voter) {
         awaitEndpoints(voter, "billing", "3=100 4=100");
     }
 
