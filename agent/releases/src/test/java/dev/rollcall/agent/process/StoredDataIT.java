@@ -109,8 +109,8 @@ class StoredDataIT {
         try (AgentProcess sidecar =
                 StoredData.withUser(StoredData.sidecar(directory, voter.clientPort(), port), directory)) {
             sidecar.start();
-            Await.until(
-                    "the sidecar holds the saved services without a lookup",
+            sidecar.await(
+                    "holds the saved services without a lookup",
                     () -> new AgentMonitor(port)
                             .get("/v1/agent")
                             .body()
