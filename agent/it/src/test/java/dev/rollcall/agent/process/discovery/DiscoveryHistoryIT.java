@@ -143,7 +143,7 @@ class DiscoveryHistoryIT {
         hosts.add(new ServiceHost(new AgentProcess("client2", directory, flags), port));
         hosts.forEach(host -> host.agent.start());
         for (ServiceHost host : hosts) {
-            host.monitor.awaitReady();
+            awaitReady(host);
             host.register();
         }
         awaitAgreement();
@@ -176,7 +176,11 @@ class DiscoveryHistoryIT {
     private static void restart(ServiceHost host) {
         host.agent.kill();
         host.agent.start();
-        host.monitor.awaitReady();
+        awaitReady(host);
+    }
+
+    private static void awaitReady(ServiceHost host) {
+        host.agent.await("is ready", () -> host.monitor.get("/readyz").statusCode() == 200);
     }
 
     /** Restores without a higher revision, which is the harder case. Returns when the old store had ended. */
@@ -191,7 +195,7 @@ class DiscoveryHistoryIT {
             run(command.toArray(String[]::new));
             voter.agent.start();
         }
-        voters.forEach(voter -> voter.monitor.awaitReady());
+        voters.forEach(DiscoveryHistoryIT::awaitReady);
         return endedNanos;
     }
 
