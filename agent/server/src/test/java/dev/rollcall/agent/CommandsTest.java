@@ -447,7 +447,9 @@ class CommandsTest {
         responses.put("GET /v1/services", "{\"services\":[]}");
         assertEquals(0, run("services", "--endpoints", "127.0.0.1:1," + address()));
         assertEquals(1, run("services", "--endpoints", "127.0.0.1:1"));
-        assertEquals("rollcall: no agent responds at 127.0.0.1:1 (cannot connect): set --endpoints\n", stderr());
+        assertEquals(
+                "rollcall: no agent responds at 127.0.0.1:1 (cannot connect): check that it has started, or set --endpoints\n",
+                stderr());
     }
 
     @ParameterizedTest

@@ -203,7 +203,8 @@ final class AgentHttp implements AgentApi {
             }
         }
         if (!silent.isEmpty()) {
-            problems.add("no agent responds at " + String.join(", ", silent) + ": set --endpoints");
+            problems.add("no agent responds at " + String.join(", ", silent)
+                    + ": check that it has started, or set --endpoints");
         }
         throw new CommandException(String.join("; ", problems));
     }
@@ -223,8 +224,8 @@ final class AgentHttp implements AgentApi {
     private CommandException refusal(Endpoint endpoint, HttpResult response) {
         String detail = response.detail();
         if (response.status() == 401 && !hasToken) {
-            detail =
-                    "authentication is enabled, and the agent's --anonymous-hosts does not cover this host: give --user, --token or --cert";
+            detail = "authentication is enabled, and the agent's --anonymous-hosts does not cover this host:"
+                    + " give --user, --token, or a --cert that names a user";
         } else if (response.status() == 401 && response.body().isEmpty()) {
             detail = "the token is unknown, revoked or expired";
         }

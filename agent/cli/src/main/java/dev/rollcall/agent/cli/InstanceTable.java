@@ -14,6 +14,8 @@ import java.util.regex.Pattern;
 /** Formats instances as a table, followed by their overrides, the checks that do not pass and the doubts. */
 final class InstanceTable {
     private static final Pattern LONG_META = Pattern.compile("(?s)^(.{60}).{3,}");
+    /** The reason that agents record instead of a check's output while authentication is enabled. */
+    private static final Pattern WITHHELD_OUTPUT = Pattern.compile("the \\S+ check (does not pass|warns)");
 
     private InstanceTable() {}
 
@@ -94,7 +96,11 @@ final class InstanceTable {
         String reason = StatusReason.of(checks, recorded);
         if (!reason.isEmpty()) {
             notes.add(reason);
-        } else if (!agent.isEmpty() && (status.equals("starting") || status.equals("critical"))) {
+        }
+        boolean lacksCause = reason.isEmpty()
+                ? status.equals("starting") || status.equals("critical")
+                : WITHHELD_OUTPUT.matcher(recorded).matches();
+        if (lacksCause && !agent.isEmpty()) {
             notes.add("agent " + agent + " runs the checks: see rollcall checks " + RegisteredNames.service(instance)
                     + " " + instance.text("id") + prefixed(" at the site ", instance.text("site")));
         }

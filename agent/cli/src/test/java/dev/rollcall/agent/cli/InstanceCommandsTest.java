@@ -275,6 +275,31 @@ class InstanceCommandsTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "critical, the http check does not pass, true",
+        "warning, the command check warns, true",
+        "critical, h:1: connection refused, false"
+    })
+    void namesCommandForOutputThatRecordWithholds(String status, String reason, boolean withheld) {
+        String instance = "{'service':'orders','id':'o-1','agent':{'id':'a2'},'status':'%s','reason':'%s'}"
+                .formatted(status, reason);
+        responses.put("GET /v1/instances", "{'instances':[" + instance + "]}");
+        String advice = withheld ? "o-1: agent a2 runs the checks: see rollcall checks orders o-1\n" : "";
+        String text = run(0, "instances");
+        assertTrue(text.endsWith("o-1: " + reason + "\n" + advice), text);
+    }
+
+    @Test
+    void refusalSaysThatCertificateMustNameUser() {
+        agent.createContext("/v1/instances", exchange -> {
+            exchange.sendResponseHeaders(401, -1);
+            exchange.close();
+        });
+        String text = run(1, "instances");
+        assertTrue(text.contains("give --user, --token, or a --cert that names a user"), text);
+    }
+
     @Test
     void liveViewPrintsChangesAndOutlastsFailure() {
         StringWriter text = new StringWriter();

@@ -317,7 +317,8 @@ final class Collector {
     private static List<CheckOutcome.Finding> refusals(HttpResult response) {
         if (response.status() == 401) {
             String problem = "shows its services to users only, so they were not examined";
-            return List.of(new CheckOutcome.Finding(problem, "give a valid --user, --token or --cert"));
+            return List.of(
+                    new CheckOutcome.Finding(problem, "give a valid --user or --token, or a --cert that names a user"));
         }
         JsonReader agent = response.json();
         return Stream.concat(agent.children("services").stream(), agent.children("refusals").stream())

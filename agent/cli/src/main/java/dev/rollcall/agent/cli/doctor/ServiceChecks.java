@@ -61,7 +61,8 @@ final class ServiceChecks {
                         : "none of its " + total + " instances is healthy";
                 findings.add(new Finding(
                         name + " has no endpoint: " + unhealthy + example(service, "; "),
-                        "see the failed checks with 'rollcall instances " + name + "'"));
+                        "see the failed checks with 'rollcall instances " + name
+                                + "', and their output with 'rollcall checks " + name + " ID'"));
             }
         }
         report.agents().forEach((name, agent) -> {
@@ -87,8 +88,8 @@ final class ServiceChecks {
             }
         });
         int services = report.services().size();
-        return CheckOutcome.of(
-                "services", services + (services == 1 ? " service" : " services") + failures(report), findings);
+        String summary = services + (services == 1 ? " service" : " services") + starting(report) + failures(report);
+        return CheckOutcome.of("services", summary, findings);
     }
 
     /** Returns nothing unless an agent has ignored a part of a request. */
@@ -102,6 +103,17 @@ final class ServiceChecks {
                                         + each.text("time")))));
         CheckOutcome outcome = CheckOutcome.of(CheckOutcome.REQUESTS, "", findings);
         return findings.isEmpty() ? Optional.empty() : Optional.of(outcome);
+    }
+
+    /** An instance whose check has a wrong address or path is also starting at first. */
+    private static String starting(ClusterReport report) {
+        long instances = report.services().stream()
+                .mapToLong(service -> count(service, "starting"))
+                .sum();
+        if (instances == 0) {
+            return "";
+        }
+        return "; " + instances + (instances == 1 ? " instance is" : " instances are") + " still starting";
     }
 
     /** Failing instances need no action while their services have endpoints. */

@@ -708,6 +708,15 @@ class DiagnosisTest {
         assertContains("web has no endpoint: its only instance is " + state, onlyProblem("services"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 1 instance is", "2, 2 instances are"})
+    void countsStartingInstancesOfServiceThatHasEndpoints(int starting, String counted) {
+        JsonObject statuses = JsonObject.of("passing", 1, "starting", starting);
+        services.add(JsonObject.of("name", "web", "endpoints", 1, "instances", 1 + starting, "statuses", statuses));
+        assertEquals(List.of(), problems());
+        assertContains("1 service; " + counted + " still starting", diagnose().toString());
+    }
+
     @Test
     void addressesAreThoseOfMembers() {
         assertContains(
@@ -722,7 +731,7 @@ class DiagnosisTest {
         services.add(new JsonObject().put("name", "orders").put("endpoints", 0).put("instances", 2));
         assertContains(
                 "orders has no endpoint: none of its 2 instances is healthy -> see the failed checks with 'rollcall"
-                        + " instances orders'",
+                        + " instances orders', and their output with 'rollcall checks orders ID'",
                 onlyProblem("services"));
         services.get(1).put("endpoints", 2).put("suspects", 2);
         assertContains("orders lost most of its instances at once: 2 stay", onlyProblem("services"));
