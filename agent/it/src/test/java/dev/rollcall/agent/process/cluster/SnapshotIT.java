@@ -89,9 +89,7 @@ class SnapshotIT {
         LiveWriters writers = new LiveWriters(cluster).at(n1).at(n2);
         try (writers) {
             writers.awaitProgress();
-            n3.process.kill();
-            put(n1, "bulk/", 1_500, SMALL);
-            n3.process.start();
+            restartN3BehindAllLogs(1_500, SMALL);
             n3.awaitInstalled();
             cluster.awaitServing(n3);
             writers.at(n3).awaitProgress();
@@ -108,9 +106,7 @@ class SnapshotIT {
     /** Kills the receiver and the sender during the transfer. */
     @Test
     void resumesTransferAfterKills() throws Exception {
-        n3.process.kill();
-        put(n1, "bulk/", 1_600, LARGE);
-        n3.process.start();
+        restartN3BehindAllLogs(1_600, LARGE);
         awaitPart(1 << 20);
         AgentMonitor vitals = new AgentMonitor(java.net.URI.create(n3.client).getPort());
         Await.until(
@@ -246,6 +242,16 @@ class SnapshotIT {
             n3.process.start();
             cluster.awaitServing(n3);
         }
+    }
+
+    /** Logs are truncated in the background, so a member that returns at once could still catch up without a snapshot. */
+    private void restartN3BehindAllLogs(int keys, int valueBytes) throws Exception {
+        n3.process.kill();
+        put(n1, "bulk/", keys, valueBytes);
+        long missed = cluster.status(n1).getRaftAppliedIndex() - keys / 2;
+        awaitTruncated(n1, missed);
+        awaitTruncated(n2, missed);
+        n3.process.start();
     }
 
     private void putOne(Node at) {
