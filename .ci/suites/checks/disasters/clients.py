@@ -11,6 +11,8 @@ from .layout import CHECKOUT, GRPC_PYTHON, HERE, JAVA
 from .network import Host
 
 EXAMPLES = CHECKOUT / "sidecar-examples"
+# Caddy writes below the user's home directory otherwise.
+CADDY = ("env", "XDG_CONFIG_HOME=.", "XDG_DATA_HOME=.", "caddy", "run")
 # A header with one question, the name, type A and class IN
 DNS_QUERY = bytes.fromhex("0001 0100 0001 0000 0000 0000") + b"\3web\7service\10rollcall\0" + bytes.fromhex("0001 0001")
 
@@ -22,13 +24,14 @@ class Launcher:
     port: int
     zone: str
     target: str = "web"
+    instance_port: int = 8080  # for a file that cannot look it up
 
-    def envoy(self) -> None:
-        self._bootstrap("envoy", f"--listen=127.0.0.1:{self.port}")
+    def envoy(self, *options: str) -> None:
+        self._bootstrap("envoy", f"--listen=127.0.0.1:{self.port}", *options)
         self.host.start("envoy", "envoy", "-c", "envoy.json", "--concurrency", "1", "--disable-hot-restart")
 
-    def grpc(self) -> None:
-        self._bootstrap("grpc")
+    def grpc(self, *options: str) -> None:
+        self._bootstrap("grpc", *options)
         self.host.start("grpc", "env", "GRPC_XDS_BOOTSTRAP=grpc.json", GRPC_PYTHON, HERE / "programs.py", "grpc-client", str(self.port),
                         self.target)
 
@@ -60,12 +63,16 @@ class Launcher:
         self.host.start("traefik-file", "traefik", "--configFile=from-template.yml")
         self.host.start("traefik-template", *render)
 
+    def caddy(self) -> None:
+        self._copy("caddy/Caddyfile")
+        self.host.start("caddy", *CADDY)
+
     def vertx(self) -> None:
         self.host.start("vertx", *JAVA, "-cp", EXAMPLES / "target/rollcall-sidecar-examples.jar", "dev.rollcall.examples.Gateway",
                         "--agents", "127.0.0.1:2379", "--port", str(self.port), *self._zone_option())
 
-    def spring(self) -> None:
-        self.host.start("spring", *applications.gateway(self.port, self.zone, self.target))
+    def spring(self, *options: str) -> None:
+        self.host.start("spring", *applications.gateway(self.port, self.zone, self.target), *options)
 
     def _zone_option(self) -> list[str]:
         return ["--zone", self.zone] if self.zone else []
@@ -80,8 +87,10 @@ class Launcher:
                 self._copy(f"{program}/{file.name}")
 
     def _copy(self, path: str) -> None:
-        tag = self.target.rpartition(".")[0]
-        text = re.sub(r":8000\b", f":{self.port}", (EXAMPLES / path).read_text()).replace("_web._tcp", f"_web._{tag or 'tcp'}")
+        tag, _, service = self.target.rpartition(".")
+        ports = {":8000": f":{self.port}", ":8080": f":{self.instance_port}"}
+        text = re.sub(r":80[08]0\b", lambda port: ports[port[0]], (EXAMPLES / path).read_text())
+        text = text.replace("_web._tcp", f"_{service}._{tag or 'tcp'}")
         text = text.replace('("web")', f'("{self.target}")').replace(" web.service", f" {self.target}.service")
         (self.host.directory / Path(path).name).write_text(text)
 
@@ -129,5 +138,6 @@ CLIENTS = {
     "traefik-template": Client("Traefik, template", "traefik", 8008, Launcher.traefik_by_template),
     "traefik": Client("Traefik, catalog", "traefik", 8005, Launcher.traefik, has_standby=False),
     "haproxy": Client("HAProxy", "haproxy", 8006, Launcher.haproxy),
+    "caddy": Client("Caddy", "caddy", 8009, Launcher.caddy, has_standby=False),
     "spring": Client("Spring", "mvn", 8007, Launcher.spring),
 }

@@ -1,6 +1,7 @@
 """Hosts as network namespaces around one router, which has no route to anything else."""
 
 import contextlib
+import copy
 import ctypes
 import os
 import signal
@@ -47,6 +48,13 @@ class Host:
         with open(f"/run/netns/{self.namespace}") as namespace:
             if ctypes.CDLL(None).setns(namespace.fileno(), 0):
                 raise DrillError(f"cannot enter the network of {self.name}")
+
+    def with_directory(self, name: str) -> "Host":
+        """Returns this host with another working directory and programs of its own, which the caller has to end."""
+        other = copy.copy(self)
+        other.directory, other.programs = self.directory / name, {}
+        other.directory.mkdir()
+        return other
 
     def start(self, program: str, *command: Word) -> None:
         with open(self.directory / f"{program}.log", "ab") as log:
@@ -100,6 +108,13 @@ class Network:
 
     def isolate(self, side: list[Host]) -> None:
         self.cut(side, [host for host in self.hosts.values() if host not in side])
+
+    def lose_packets(self, hosts: list[Host], percent: int) -> None:
+        """Drops this share of the packets to and from the hosts, in place of an earlier loss. It needs nft."""
+        chance = f"numgen random mod 100 < {percent}" if percent < 100 else ""
+        rules = "".join(f"ip {end} {host.address} {chance} drop\n" for host in hosts for end in ("saddr", "daddr") if percent)
+        subprocess.run(["nsenter", f"--net=/run/netns/{self._router}", "nft", "-f", "-"], text=True, check=True,
+                       input=f"flush ruleset\ntable ip loss {{\nchain forward {{\ntype filter hook forward priority 0\n{rules}}}\n}}\n")
 
     def check_programs(self) -> None:
         for host in self.hosts.values():

@@ -4,18 +4,23 @@ programs.py instance NAME [grpc]    responds with NAME on port 8080, and to gRPC
 programs.py grpc-client PORT TARGET  makes one call to xds:///TARGET:rpc for each HTTP request, so that it can be driven like a gateway
 programs.py grpc-channels ...       the same with a new channel for each call
 
+A TARGET that begins with "ipv4:" is a list of addresses, for a channel with gRPC's defaults. A call has a deadline of 3 s, or the
+seconds in the file "deadline".
+
 An instance responds with 500 while its directory has the file "failing". For /health, that file is "unhealthy".
 """
 
 import http.server
 import importlib
 import os
+import socketserver
 import sys
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 
-def serve(port: int, respond: Callable[[str, str], tuple[int, str]]) -> None:
+def serve(port: int, respond: Callable[[str, str], tuple[int, str]], one_worker: bool = False) -> None:
     class Handler(http.server.BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
 
@@ -25,13 +30,16 @@ def serve(port: int, respond: Callable[[str, str], tuple[int, str]]) -> None:
                 while self.rfile.readline().strip():
                     pass
             status, text = respond(self.command, self.path.rpartition("/")[2])
-            self.wfile.write(f"HTTP/1.1 {status} Done\r\nContent-Length: {len(text.encode())}\r\n\r\n{text}".encode())
+            self.close_connection |= one_worker
+            closing = "Connection: close\r\n" if self.close_connection else ""
+            self.wfile.write(f"HTTP/1.1 {status} Done\r\n{closing}Content-Length: {len(text.encode())}\r\n\r\n{text}".encode())
 
         do_POST = do_GET
 
-    class Server(http.server.ThreadingHTTPServer):
+    class Server(socketserver.TCPServer if one_worker else socketserver.ThreadingTCPServer):
+        allow_reuse_address = daemon_threads = True
         # The kernel keeps accepting connections for a frozen instance.
-        request_queue_size = 4096
+        request_queue_size = 100 if one_worker else 4096
 
     Server(("", port), Handler).serve_forever()
 
@@ -56,12 +64,16 @@ def grpc_client(port: int, target: str, new_channels: bool) -> None:
     grpc = importlib.import_module("grpc")
     # The keepalive is that of docs/reference/xds.md. Tomcat refuses the default authority, whose port is not a number.
     options = [("grpc.keepalive_time_ms", 300_000), ("grpc.keepalive_timeout_ms", 1000), ("grpc.default_authority", "web")]
-    lasting = None if new_channels else grpc.insecure_channel(f"xds:///{target}:rpc", options)
+    name = f"xds:///{target}:rpc"
+    if target.startswith("ipv4:"):
+        name, options = target, [("grpc.lb_policy_name", "round_robin")]
+    lasting = None if new_channels else grpc.insecure_channel(name, options)
+    deadline = float(Path("deadline").read_text()) if os.path.exists("deadline") else 3
 
     def respond(_method: str, request_id: str) -> tuple[int, str]:
-        channel = lasting or grpc.insecure_channel(f"xds:///{target}:rpc", options)
+        channel = lasting or grpc.insecure_channel(name, options)
         try:
-            return 200, channel.unary_unary("/Drill/Call")(request_id.encode(), timeout=3).decode()
+            return 200, channel.unary_unary("/Drill/Call")(request_id.encode(), timeout=deadline).decode()
         except grpc.RpcError as error:
             return 502, f"{error.code().name}: {error.details()}"
         finally:
@@ -71,7 +83,8 @@ def grpc_client(port: int, target: str, new_channels: bool) -> None:
     serve(port, respond)
 
 
-if sys.argv[1] == "instance":
-    instance(sys.argv[2], "grpc" in sys.argv[3:])
-else:
-    grpc_client(int(sys.argv[2]), sys.argv[3], sys.argv[1] == "grpc-channels")
+if __name__ == "__main__":
+    if sys.argv[1] == "instance":
+        instance(sys.argv[2], "grpc" in sys.argv[3:])
+    else:
+        grpc_client(int(sys.argv[2]), sys.argv[3], sys.argv[1] == "grpc-channels")
