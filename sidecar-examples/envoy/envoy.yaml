@@ -47,43 +47,25 @@ static_resources:
                   virtual_hosts:
                     - name: all
                       domains: ["*"]
-                      # The policy of all routes that have none. It repeats only requests that were not sent.
+                      # A request that was not sent goes on to other endpoints: two in this zone, the other zones and the standby.
+                      # With "reset" in retry_on, one request could crash six instances.
                       retry_policy:
                         retry_on: connect-failure,refused-stream,reset-before-request
-                        # Two attempts in each priority: this zone, the other zones and the standby.
                         num_retries: 5
-                        retry_priority: &other_priorities
+                        host_selection_retry_max_attempts: 10
+                        retry_host_predicate:
+                          - name: other_hosts
+                            typed_config:
+                              "@type": type.googleapis.com/envoy.extensions.retry.host.previous_hosts.v3.PreviousHostsPredicate
+                        retry_priority:
                           name: other_priorities
                           typed_config:
                             "@type": type.googleapis.com/envoy.extensions.retry.priority.previous_priorities.v3.PreviousPrioritiesConfig
                             update_frequency: 2
-                        retry_host_predicate: &other_hosts
-                          - name: other_hosts
-                            typed_config:
-                              "@type": type.googleapis.com/envoy.extensions.retry.host.previous_hosts.v3.PreviousHostsPredicate
-                        host_selection_retry_max_attempts: 10
-                      # The first route of each service also repeats idempotent requests that got no response.
+                      # A response may take any time.
                       routes:
-                        - match:
-                            prefix: /orders/
-                            headers: &idempotent
-                              - { name: ":method", string_match: { safe_regex: { regex: GET|HEAD|OPTIONS|TRACE|PUT|DELETE } } }
-                          route:
-                            cluster: orders
-                            prefix_rewrite: /
-                            # A response may take any time.
-                            timeout: 0s
-                            idle_timeout: 0s
-                            retry_policy: &resend
-                              retry_on: connect-failure,refused-stream,reset
-                              num_retries: 5
-                              retry_priority: *other_priorities
-                              retry_host_predicate: *other_hosts
-                              host_selection_retry_max_attempts: 10
                         - match: { prefix: /orders/ }
                           route: { cluster: orders, prefix_rewrite: /, timeout: 0s, idle_timeout: 0s }
-                        - match: { prefix: /web/, headers: *idempotent }
-                          route: { cluster: web, prefix_rewrite: /, timeout: 0s, idle_timeout: 0s, retry_policy: *resend }
                         - match: { prefix: /web/ }
                           route: { cluster: web, prefix_rewrite: /, timeout: 0s, idle_timeout: 0s }
                 http_filters:

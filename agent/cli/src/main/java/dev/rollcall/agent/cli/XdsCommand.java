@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.base.Values;
+import dev.rollcall.agent.base.gateway.Resilience;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.net.Authority;
@@ -60,9 +61,9 @@ final class XdsCommand {
         @Mixin
         ResilienceOption resilience = new ResilienceOption();
 
-        /** Returns the value of {@code rollcall.resilience} in the node's metadata, by which the agent shapes its resources. */
-        String resilienceLevel() {
-            return resilience.isOn() ? "on" : "off";
+        /** Returns the level in the node's metadata, by which the agent shapes its resources. */
+        Resilience resilienceLevel() {
+            return resilience.isOn() ? Resilience.ON : Resilience.OFF;
         }
 
         /** @param files the paths of {@link TlsOptions#paths} */
@@ -75,7 +76,7 @@ final class XdsCommand {
                 JsonObject node = JsonObject.of("id", id.isEmpty() ? spec().name() : id, "cluster", spec().name());
                 // Node.js needs a locality, also an empty one.
                 node.put("locality", zone.isEmpty() ? new JsonObject() : JsonObject.of("zone", zone));
-                node.put("metadata", JsonObject.of("rollcall.resilience", resilienceLevel()));
+                node.put("metadata", JsonObject.of(Resilience.METADATA_KEY, resilienceLevel().label()));
                 Map<String, String> files = tls.paths();
                 boolean secure = agents.stream().allMatch(Endpoint::tls);
                 refuseIf(!files.isEmpty() && !secure, "certificates need --endpoints that begin with https://");
@@ -126,26 +127,23 @@ final class XdsCommand {
             })
     static final class Envoy extends Client {
         /**
-         * Host names ignore case, and the names of clusters do not. Only a host with a capital letter runs the script. Envoy then
-         * chooses one of the ROUTES. With use_remote_address, it adds X-Forwarded-For.
+         * The script names the cluster by the Host header, without its case, port number and final dot. The header itself stays,
+         * because instances build redirects from it. With use_remote_address, Envoy adds X-Forwarded-For. Its default timeouts
+         * would end a response after 15 s, and a silent one after 5 minutes.
          */
         private static final String LISTENER = """
                 {"name": "gateway", "filter_chains": [{"filters": [{"name": "http", "typed_config": {
                   "@type": "TYPES.network.http_connection_manager.v3.HttpConnectionManager",
                   "stat_prefix": "gateway", "use_remote_address": true,
-                  "strip_any_host_port": true, "strip_trailing_host_dot": true,
                   "http_protocol_options": {"accept_http_10": true},
                   "upgrade_configs": [{"upgrade_type": "websocket"}],
-                  "route_config": {"virtual_hosts": [{"name": "all", "domains": ["*"], "routes": [
-                    {"match": {"prefix": "/", "headers": [
-                       {"name": ":authority", "string_match": {"safe_regex": {"regex": ".*[A-Z].*"}}}]},
-                     "route": {"cluster_header": ":authority", "timeout": "0s"},
-                     "typed_per_filter_config": {"lua": {"@type": "TYPES.http.lua.v3.LuaPerRoute",
-                       "source_code": {"inline_string": "function envoy_on_request(request)\\n\
-                  request:headers():replace(':authority', request:headers():get(':authority'):lower())\\nend"}}}},
-                    ROUTES]}]},
+                  "route_config": {"request_headers_to_remove": ["x-rollcall-cluster"],
+                    "virtual_hosts": [{"name": "all", "domains": ["*"], "routes": [{"match": {"prefix": "/"}, "route": ROUTE}]}]},
                   "http_filters": [
-                    {"name": "lua", "typed_config": {"@type": "TYPES.http.lua.v3.Lua"}},
+                    {"name": "lua", "typed_config": {"@type": "TYPES.http.lua.v3.Lua",
+                      "default_source_code": {"inline_string": "function envoy_on_request(request)\\n\
+                  local name = request:headers():get(':authority'):lower():gsub(':%d+$', ''):gsub('%.$', '')\\n\
+                  request:headers():replace('x-rollcall-cluster', name)\\nend"}}},
                     {"name": "router", "typed_config": {"@type": "TYPES.http.router.v3.Router"}}]}}]}]}
                 """.replace("TYPES", "type.googleapis.com/envoy.extensions.filters");
 
@@ -198,7 +196,7 @@ final class XdsCommand {
                     .put("grpc_services", JsonArray.of(agent(agents.get(0), files)));
             JsonObject dynamic = JsonObject.of("ads_config", ads);
             JsonObject listener = JsonObject.of("name", "gateway", "address", address("--listen", listen))
-                    .mergeIn(new JsonObject(LISTENER.replace("ROUTES", EnvoyPolicies.routes(resilience.isOn()))));
+                    .mergeIn(new JsonObject(LISTENER.replace("ROUTE", route().encode())));
             JsonObject fixed = JsonObject.of("listeners", JsonArray.of(listener));
             if (services.isEmpty()) {
                 dynamic.put("cds_config", fromAgent());
@@ -212,12 +210,14 @@ final class XdsCommand {
         }
 
         @Override
-        String resilienceLevel() {
-            return isFast() ? "fast" : super.resilienceLevel();
+        Resilience resilienceLevel() {
+            boolean fast = resilience.isOn() && "Linux".equals(System.getProperty("os.name"));
+            return fast ? Resilience.FAST : super.resilienceLevel();
         }
 
-        private boolean isFast() {
-            return resilience.isOn() && "Linux".equals(System.getProperty("os.name"));
+        private JsonObject route() {
+            JsonObject route = JsonObject.of("cluster_header", "x-rollcall-cluster", "timeout", "0s", "idle_timeout", "0s");
+            return resilience.isOn() ? route.put("retry_policy", Resilience.envoyRetries()) : route;
         }
 
         /** With envoy_grpc the agent would be a cluster, which a request could name in its Host header. */
@@ -271,10 +271,7 @@ final class XdsCommand {
                 if (http2) {
                     cluster.put("typed_extension_protocol_options", new JsonObject(HTTP2));
                 }
-                if (resilience.isOn()) {
-                    cluster.mergeIn(EnvoyPolicies.ejection());
-                }
-                clusters.add(isFast() ? cluster.mergeIn(EnvoyPolicies.shortTimeouts(http2)) : cluster);
+                clusters.add(cluster.mergeIn(resilienceLevel().envoyCluster(Resilience.STATIC_EJECTION_PERCENT)));
             }
             return clusters;
         }

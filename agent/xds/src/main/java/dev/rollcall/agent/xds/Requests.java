@@ -4,6 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
+import dev.rollcall.agent.base.gateway.Resilience;
 import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
 import dev.rollcall.agent.xds.XdsProto.MetadataEntry;
 import dev.rollcall.agent.xds.XdsProto.Node;

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.xds;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.base.gateway.Resilience;
 import dev.rollcall.agent.xds.XdsProto.Any;
 import dev.rollcall.agent.xds.XdsProto.Cluster;
 import dev.rollcall.agent.xds.XdsProto.ClusterLoadAssignment;
@@ -8,7 +9,9 @@ import dev.rollcall.agent.xds.XdsProto.Empty;
 import dev.rollcall.agent.xds.XdsProto.HttpConnectionManager;
 import dev.rollcall.agent.xds.XdsProto.HttpProtocolOptions;
 import dev.rollcall.agent.xds.XdsProto.Listener;
+import io.vertx.core.json.JsonObject;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Encodes the resources of a name. Its listener routes calls to its cluster or to its {@link Parts}, whose endpoints come on the same stream. */
 final class Resources {
@@ -17,22 +20,30 @@ final class Resources {
     private static final String MANAGER = "extensions.filters.network.http_connection_manager.v3.HttpConnectionManager";
     private static final Empty EMPTY = Empty.getDefaultInstance();
 
-    /** Envoy has no panic mode for it, uses new weights at once, and drops a removed instance even while its own check of it passes. */
+    /** Envoy uses new weights at once for it, and drops a removed instance even while its own check of it passes. */
     private static final Cluster CLUSTER = Cluster.newBuilder()
             .setType(DISCOVERY_BY_EDS)
             .setEdsClusterConfig(Cluster.EdsClusterConfig.newBuilder()
                     .setEdsConfig(Cluster.ConfigSource.newBuilder().setAds(EMPTY)))
-            .setCommonLbConfig(Cluster.CommonLbConfig.newBuilder()
-                    .setHealthyPanicThreshold(EMPTY)
-                    .setUpdateMergeWindow(EMPTY))
+            .setCommonLbConfig(Cluster.CommonLbConfig.newBuilder().setUpdateMergeWindow(EMPTY))
             .setIgnoreHealthOnHostRemoval(true)
             .build();
+
+    /** The few distinct settings, encoded once for lists of thousands of clusters. */
+    private static final Map<Settings, ByteString> ENCODED = new ConcurrentHashMap<>();
 
     private Resources() {}
 
     /** What a named cluster depends on. The cluster is sent again when that changes. */
     record Traits(Protocol protocol, boolean hasSeveralEndpoints) {
         static final Traits NONE = new Traits(Protocol.HTTP, false);
+    }
+
+    private record Settings(Resilience resilience, boolean forGrpc, int ejectionPercent) {
+        ByteString encode() {
+            JsonObject json = forGrpc ? resilience.grpcCluster() : resilience.envoyCluster(ejectionPercent);
+            return ProtoJson.message(Cluster.getDescriptor(), json).toByteString();
+        }
     }
 
     static Any listener(String name, Map<String, Integer> parts) {
@@ -65,23 +76,18 @@ final class Resources {
     }
 
     /** Returns a cluster for the list of all clusters, which only Envoy asks for. */
-    static Any listedCluster(String name, Protocol protocol, Resilience resilience) {
-        Cluster.Builder cluster = cluster(name, protocol);
-        resilience.configureEnvoy(cluster, protocol);
-        return ResourceType.CLUSTER.pack(cluster.build().toByteString());
+    static Any listedCluster(String name, Protocol protocol, Resilience resilience, int ejectionPercent) {
+        return cluster(name, protocol, new Settings(resilience, false, ejectionPercent));
     }
 
     /** Returns a cluster that was asked for by name, as gRPC does. */
     static Any namedCluster(String name, Traits traits, Resilience resilience) {
-        Cluster.Builder cluster = cluster(name, traits.protocol());
         // gRPC has no panic mode. If only an ejected endpoint is left, a cluster without ejection brings it back.
-        if (traits.hasSeveralEndpoints()) {
-            resilience.configureGrpc(cluster);
-        }
-        return ResourceType.CLUSTER.pack(cluster.build().toByteString());
+        Resilience applied = traits.hasSeveralEndpoints() ? resilience : Resilience.OFF;
+        return cluster(name, traits.protocol(), new Settings(applied, true, 0));
     }
 
-    private static Cluster.Builder cluster(String name, Protocol protocol) {
+    private static Any cluster(String name, Protocol protocol, Settings settings) {
         Cluster.Builder cluster = CLUSTER.toBuilder().setName(name);
         if (protocol != Protocol.HTTP) {
             var versions = HttpProtocolOptions.Versions.newBuilder().setHttp2ProtocolOptions(EMPTY);
@@ -93,7 +99,8 @@ final class Resources {
                     .setKey("envoy." + PROTOCOL_OPTIONS)
                     .setValue(extension(PROTOCOL_OPTIONS, options.build().toByteString())));
         }
-        return cluster;
+        ByteString encoded = ENCODED.computeIfAbsent(settings, Settings::encode);
+        return ResourceType.CLUSTER.pack(cluster.build().toByteString().concat(encoded));
     }
 
     /** @param localities from {@link Assignments#encode}. Concatenated messages are one message */

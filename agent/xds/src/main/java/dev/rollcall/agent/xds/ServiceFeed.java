@@ -1,6 +1,7 @@
 package dev.rollcall.agent.xds;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.base.gateway.Resilience;
 import dev.rollcall.agent.base.net.ResolvedHosts;
 import dev.rollcall.agent.xds.Assignments.Audience;
 import dev.rollcall.agent.xds.Assignments.Endpoint;
@@ -101,6 +102,10 @@ final class ServiceFeed {
 
     Traits traits() {
         return new Traits(protocol, endpoints != null && endpoints.size() > 1);
+    }
+
+    int ejectionPercent() {
+        return Resilience.ejectionPercent(endpoints == null ? 0 : endpoints.size(), standby.size());
     }
 
     /** Returns {@link Assignments#encode}; empty if there are no endpoints. */

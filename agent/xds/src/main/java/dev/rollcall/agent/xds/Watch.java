@@ -1,6 +1,7 @@
 package dev.rollcall.agent.xds;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.base.gateway.Resilience;
 import dev.rollcall.agent.xds.Resources.Traits;
 import dev.rollcall.registry.model.Target;
 import java.util.EnumSet;
@@ -22,6 +23,7 @@ final class Watch {
 
     /** The traits of the last cluster that was sent by name. */
     Traits sentTraits = Traits.NONE;
+    int sentEjectionPercent = Resilience.MAX_EJECTION_PERCENT;
 
     /** The weights in the last listener that was sent. */
     Map<String, Integer> sentParts = Map.of();
@@ -72,6 +74,10 @@ final class Watch {
 
     Traits traits() {
         return feed == null ? Traits.NONE : feed.traits();
+    }
+
+    int ejectionPercent() {
+        return feed == null ? Resilience.MAX_EJECTION_PERCENT : feed.ejectionPercent();
     }
 
     /** See {@link ServiceFeed#localities}. */

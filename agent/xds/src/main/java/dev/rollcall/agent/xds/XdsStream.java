@@ -2,6 +2,7 @@ package dev.rollcall.agent.xds;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.base.gateway.Resilience;
 import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.grpc.CallListener;
 import dev.rollcall.agent.grpc.ServerCall;
@@ -139,7 +140,9 @@ final class XdsStream implements CallListener {
             String given = node.getLocality().getZone();
             zone = given.length() > MAX_TEXT ? "" : given;
             resilience = Requests.resilience(node);
-            canEject = Resilience.canEject(node.getUserAgentName());
+            // The outlier detection of gRPC-Java 1.82 can throw a NullPointerException for a call while its endpoint
+            // leaves the list. That call never ends, not even at its deadline.
+            canEject = !node.getUserAgentName().equals("gRPC Java");
         }
         // Only the aggregated service needs the type.
         ResourceType type =
@@ -390,7 +393,15 @@ final class XdsStream implements CallListener {
         if (watch.types.contains(ResourceType.CLUSTER) && !watch.traits().equals(watch.sentTraits)) {
             unsentLists.add(ResourceType.CLUSTER);
         }
+        if (sentClusters.containsKey(watch.name) && ejectionPercent(watch) != watch.sentEjectionPercent) {
+            unsentLists.add(ResourceType.CLUSTER);
+        }
         sendLater();
+    }
+
+    /** Envoy asks for the endpoints of a cluster only after it has the cluster, so one with a standby is sent twice. */
+    private int ejectionPercent(@Nullable Watch watch) {
+        return watch == null || resilience == Resilience.OFF ? Resilience.MAX_EJECTION_PERCENT : watch.ejectionPercent();
     }
 
     /** Changes that are delivered together share a response. */
@@ -437,9 +448,11 @@ final class XdsStream implements CallListener {
         Map<String, Listed> all = Objects.requireNonNullElse(readable, Map.of());
         List<Any> clusters = new ArrayList<>();
         all.forEach((name, listed) -> {
-            clusters.add(Resources.listedCluster(name, listed.protocol(), resilience));
             Watch watch = watches.get(name);
-            if (watch != null && !listed.equals(sentClusters.get(name))) {
+            int percent = ejectionPercent(watch);
+            clusters.add(Resources.listedCluster(name, listed.protocol(), resilience, percent));
+            if (watch != null && (!listed.equals(sentClusters.get(name)) || percent != watch.sentEjectionPercent)) {
+                watch.sentEjectionPercent = percent;
                 unsentAssignments.add(watch);
             }
         });

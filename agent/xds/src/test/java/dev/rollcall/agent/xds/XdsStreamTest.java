@@ -285,9 +285,20 @@ class XdsStreamTest {
         assertTrue(byDefault.hasOutlierDetection());
         assertFalse(byDefault.hasConnectTimeout() || byDefault.hasUpstreamBindConfig());
         assertEquals(byDefault, withResilience("on").nextCluster());
-        assertTrue(withResilience("fast").nextCluster().hasConnectTimeout());
+        var timeout = withResilience("fast").nextCluster().getConnectTimeout();
+        assertEquals(1_250, timeout.getSeconds() * 1_000 + timeout.getNanos() / 1_000_000);
         assertFalse(withResilience("off").nextCluster().hasOutlierDetection());
         assertTrue(withResilience("of").next().contains("on, off or fast"));
+    }
+
+    @Test
+    void everyClusterAllowsMoreStreamsThanTheDefaultOfClients() throws Exception {
+        put(instance("web", 1));
+        start(PATIENT);
+        Cluster named = new Client().ask(CLUSTER, "web").nextCluster();
+        for (Cluster cluster : List.of(named, withResilience("off").nextCluster(), withResilience("fast").nextCluster())) {
+            assertEquals(1_000_000, cluster.getCircuitBreakers().getThresholds(0).getMaxRequests().getValue());
+        }
     }
 
     private Client withResilience(String level) {

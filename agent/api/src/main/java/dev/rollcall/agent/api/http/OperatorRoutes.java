@@ -26,9 +26,12 @@ import java.util.function.Supplier;
 
 /** Routes for operators: health, version, metrics, members, and the description of the HTTP API. */
 public final class OperatorRoutes {
-    /** Traefik takes a middleware only from a provider. With this one, neither tags nor a second file are needed. */
+    /**
+     * Traefik takes a middleware only from a provider. With this one, neither tags nor a second file are needed. It repeats only
+     * unsent requests, and its attempts of 1.25 s add up to the 30 s for which Traefik waits for a connection by default.
+     */
     private static final String TRAEFIK_MIDDLEWARES = """
-            {"http":{"middlewares":{"rollcall-retry":{"retry":{"attempts":6}}}}}""";
+            {"http":{"middlewares":{"rollcall-retry":{"retry":{"attempts":24}}}}}""";
 
     private static final DateTimeFormatter HTTP_DATE = DateTimeFormatter.ofPattern(
                     "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
