@@ -14,7 +14,7 @@
         healthCheck:
           path: "${health_path}"
           interval: 1s
-          timeout: 500ms
+          timeout: 1250ms
           followRedirects: false
           # An agent trusts requests from its own host unless they are marked as forwarded.
           headers: {X-Forwarded-For: 127.0.0.1}
@@ -27,12 +27,12 @@ http:
       service: web
       middlewares: [retry]
   middlewares:
-    # Repeats a request that was not sent with another instance.
+    # Repeats a request that was not sent with another instance, for 30 s at most.
     retry:
-      retry: {attempts: ${resilience?then(6, 1)}}
+      retry: {attempts: ${resilience?then(24, 1)}}
   serversTransports:
     rollcall:
-      forwardingTimeouts: {dialTimeout: ${resilience?then("500ms", "30s")}}
+      forwardingTimeouts: {dialTimeout: ${resilience?then("1250ms", "30s")}}
   services:
 <#if instances?has_content && others?has_content>
     web:

@@ -16,7 +16,7 @@ entryPoints:
 
 serversTransport:
   forwardingTimeouts:
-    dialTimeout: 500ms
+    dialTimeout: 1250ms # Linux repeats a lost SYN after 1 s
 
 providers:
   # Traefik takes no middleware from this file, so the agent defines it.

@@ -25,6 +25,7 @@ class Launcher:
     zone: str
     target: str = "web"
     instance_port: int = 8080  # for a file that cannot look it up
+    follows: bool = True  # whether a template is rendered again after changes
 
     def envoy(self, *options: str) -> None:
         self._bootstrap("envoy", f"--listen=127.0.0.1:{self.port}", *options)
@@ -61,7 +62,8 @@ class Launcher:
         self._copy("traefik/routes.yml.ftl")
         self.host.run(*render, "--once")
         self.host.start("traefik-file", "traefik", "--configFile=from-template.yml")
-        self.host.start("traefik-template", *render)
+        if self.follows:
+            self.host.start("traefik-template", *render)
 
     def caddy(self) -> None:
         self._copy("caddy/Caddyfile")
@@ -99,6 +101,8 @@ class Launcher:
         self._copy_files(program)
         self.host.run(*render, "--once")
         self.host.start(program, *command)
+        if not self.follows:
+            return
         # The signal would end a program that has no handler yet.
         self.host.run("curl", "-sS", "--retry", "60", "--retry-delay", "1", "--retry-connrefused", f"http://127.0.0.1:{self.port}/")
         self.host.start(f"{program}-template", *render, "--exec", f"kill -{reload_signal} {self.host.programs[program].pid}")

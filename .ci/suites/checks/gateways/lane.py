@@ -52,7 +52,7 @@ class Lane:
         self.network, self.name, self.service = network, name, service
         self.local, self.standby = LOCAL[:service.local], STANDBY[:service.standby]
         self._hosts = {host: network.hosts[host].with_directory(name) for host in ["gateway", *self.local, *self.standby]}
-        self._at = Launcher(self._hosts["gateway"], ROLLCALL, 10000 + number, "", f"web{number}", 20000 + number)
+        self._at = Launcher(self._hosts["gateway"], ROLLCALL, 10000 + number, "", f"web{number}", 20000 + number, follows=False)
         self._ids = itertools.count()
 
     def start(self, launch: Callable[[Launcher, list[str]], None]) -> None:

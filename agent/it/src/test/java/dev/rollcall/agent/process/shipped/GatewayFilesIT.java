@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import dev.rollcall.agent.base.gateway.Resilience;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
@@ -36,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -49,6 +53,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @LongTest
 class GatewayFilesIT {
     private static final String TRAEFIK_TEMPLATE = "sidecar-examples/traefik/routes.yml.ftl";
+    private static final String CADDY = "sidecar-examples/caddy/Caddyfile";
     private static final String PRINTED = "xds bootstrap envoy";
     private static final String HOST = "Host: web";
     private static final String REGISTRATION = "{\"Name\":\"payments\",\"Port\":1}";
@@ -118,26 +123,34 @@ class GatewayFilesIT {
         }
     }
 
-    static List<String> filesWithStandby() {
+    static List<String> envoyFiles() {
         return List.of(
-                PRINTED,
-                PRINTED + " --service=web",
-                "sidecar-examples/envoy/envoy.yaml",
-                "deploy/compose/envoy.yaml",
-                "sidecar-examples/haproxy/haproxy.cfg.ftl",
-                "sidecar-examples/nginx/nginx.conf");
+                PRINTED, PRINTED + " --service=web", "sidecar-examples/envoy/envoy.yaml", "deploy/compose/envoy.yaml");
     }
 
-    static List<String> filesWithEjection() {
-        return List.of("sidecar-examples/haproxy/haproxy.cfg", "deploy/compose/haproxy.cfg");
+    static List<String> templatesWithStandby() {
+        return List.of("sidecar-examples/haproxy/haproxy.cfg.ftl", "sidecar-examples/nginx/nginx.conf");
     }
 
-    static List<String> filesWithRetriesOnly() {
-        return List.of("sidecar-examples/nginx/dns.conf", "sidecar-examples/traefik/traefik.yml", TRAEFIK_TEMPLATE);
+    static List<String> otherFiles() {
+        return List.of(
+                "sidecar-examples/haproxy/haproxy.cfg",
+                "deploy/compose/haproxy.cfg",
+                "sidecar-examples/nginx/dns.conf",
+                "sidecar-examples/traefik/traefik.yml",
+                TRAEFIK_TEMPLATE,
+                CADDY);
     }
 
     @ParameterizedTest
-    @MethodSource({"filesWithStandby", "filesWithEjection", "filesWithRetriesOnly"})
+    @ValueSource(strings = {"sidecar-examples/envoy/envoy.yaml", "deploy/compose/envoy.yaml"})
+    void envoyFilesHaveThePrintedRetryPolicy(String file) throws IOException {
+        JsonNode policy = new YAMLMapper().readTree(Shipped.file(file)).findValue("retry_policy");
+        assertEquals(Resilience.envoyRetries(), new JsonObject(policy.toString()));
+    }
+
+    @ParameterizedTest
+    @MethodSource({"envoyFiles", "templatesWithStandby", "otherFiles"})
     void forwardsRequestsButNotTheTrustOfTheAgent(String file) throws Exception {
         String base = file.endsWith("ml") ? "/web" : "";
         register("web", "w", "127.0.0.2", 1);
@@ -156,7 +169,7 @@ class GatewayFilesIT {
     }
 
     @ParameterizedTest
-    @MethodSource({"filesWithStandby", "filesWithEjection", "filesWithRetriesOnly"})
+    @MethodSource({"envoyFiles", "templatesWithStandby", "otherFiles"})
     void repeatsAPostOnlyIfItWasNotSent(String file) throws Exception {
         Instance first = instance(4, failing(request -> request.connection().close()));
         instance(5, failing(request -> request.connection().close()));
@@ -170,29 +183,58 @@ class GatewayFilesIT {
     }
 
     @ParameterizedTest
-    @MethodSource({"filesWithStandby", "filesWithEjection"})
-    void repeatsAGetWithoutAResponse(String file) throws Exception {
-        instance(4, failing(request -> request.connection().close()));
+    @MethodSource({"envoyFiles", "templatesWithStandby", "otherFiles"})
+    void repeatsASentGetAtMostOnce(String file) throws Exception {
+        AtomicInteger executions = new AtomicInteger();
+        for (int host = 4; host <= 7; host++) {
+            instance(host, failing(request -> {
+                executions.incrementAndGet();
+                request.connection().close();
+            }));
+        }
+        startWithBothInstances(file);
+        assertTrue(statuses(1, "GET /web/fail").get(0) >= 502);
+        assertTrue(Set.of(1, 2).contains(executions.get()), executions + " executions");
+    }
+
+    /** nginx tries only two servers in a round. */
+    @ParameterizedTest
+    @ValueSource(strings = {"sidecar-examples/nginx/nginx.conf", "sidecar-examples/haproxy/haproxy.cfg.ftl"})
+    void takesAnUnsentRequestPastSeveralDeadInstances(String file) throws Exception {
+        List<Instance> doomed =
+                Stream.of(4, 6, 7, 8).map(host -> instance(host, SUCCEED)).toList();
         instance(5, SUCCEED);
         startWithBothInstances(file);
-        assertEquals(Collections.nCopies(4, 205), statuses(4, "GET /web/fail"));
+        doomed.forEach(Instance::stop);
+        assertEquals(Collections.nCopies(10, 205), statuses(10, "POST /web/"));
+        assertEquals(10, posts.get());
     }
 
     @ParameterizedTest
-    @MethodSource({"filesWithStandby", "filesWithEjection"})
-    void ejectsAnInstanceForStatus500ButNeverAll(String file) throws Exception {
+    @MethodSource("envoyFiles")
+    void envoyEjectsOneOfTwoInstancesForStatus500(String file) throws Exception {
         instance(4, failing(FAIL));
         instance(5, request -> (request.path().endsWith("all") ? FAIL : SUCCEED).handle(request));
         addStandby();
         startWithBothInstances(file);
-        statuses(20, "GET /web/fail");
-        assertEquals(Collections.nCopies(6, 205), statuses(6, "POST /web/fail"));
+        Await.until("one instance is ejected", () -> !statuses(6, "POST /web/fail").contains(500));
         assertEquals(Collections.nCopies(20, 500), statuses(20, "GET /web/fail/all"));
         assertTrue(Set.of(204, 205).containsAll(statuses(4, "POST /web/")));
     }
 
     @ParameterizedTest
-    @MethodSource("filesWithStandby")
+    @MethodSource({"envoyFiles", "templatesWithStandby"})
+    void status500OfTheOnlyInstanceMovesNoRequestToTheStandby(String file) throws Exception {
+        instance(4, failing(FAIL));
+        addStandby();
+        start(file);
+        awaitStatus(204, "/web/");
+        assertEquals(Collections.nCopies(20, 500), statuses(20, "POST /web/fail"));
+        assertEquals(Collections.nCopies(4, 204), statuses(4, "POST /web/"));
+    }
+
+    @ParameterizedTest
+    @MethodSource({"envoyFiles", "templatesWithStandby"})
     void usesTheStandbyOnlyWhenNoLocalInstanceIsLeft(String file) throws Exception {
         Instance first = instance(4, SUCCEED);
         Instance second = instance(5, SUCCEED);
@@ -292,6 +334,15 @@ class GatewayFilesIT {
             statuses.add(status(request(line + " HTTP/1.1", HOST, "Content-Length: 0")));
         }
         return statuses;
+    }
+
+    @Test
+    void envoyRoutesByTheHostAloneAndPassesItOn() throws Exception {
+        register("other", "o", "127.0.0.2", 1);
+        instance(4, request -> ("Web.:81".equals(request.getHeader("Host")) ? SUCCEED : FAIL).handle(request));
+        start(PRINTED);
+        String claim = request("GET / HTTP/1.1", "Host: Web.:81", "x-rollcall-cluster: other");
+        Await.until("the instance gets the request", () -> status(claim) == 204);
     }
 
     @Test
@@ -418,6 +469,10 @@ class GatewayFilesIT {
                     write("nginx.conf", Shipped.file(file)),
                     "-g",
                     "daemon off; master_process off;");
+        } else if (file.equals(CADDY)) {
+            Program.assume("caddy");
+            String settings = "--config=" + write("Caddyfile", Shipped.file(file));
+            run("env", "XDG_CONFIG_HOME=" + directory, "XDG_DATA_HOME=" + directory, "caddy", "run", settings);
         } else if (file.equals(TRAEFIK_TEMPLATE)) {
             Path routes = Files.writeString(directory.resolve("routes.yml"), render(file));
             String settings = Shipped.file("sidecar-examples/traefik/from-template.yml");
