@@ -17,6 +17,7 @@ class Figure:
     title: str
     most: float | None = None  # without it, ours may not be clearly worse than plain
     chance: int = 0  # the difference from plain that is not clear even where plain has no cost
+    excused: tuple[str, ...] = ()  # gateways that have no setting for it; docs/reference/gateways.md states their cost
 
     def limit(self, plain: float) -> float:
         return plain + 2 * math.sqrt(plain) + self.chance if self.most is None else self.most
@@ -104,7 +105,7 @@ ROWS = [
         [Figure("instances ended", most=2)]),
     Row("G2", "three instances and a standby close the connection on one path, which gets half of the requests", Service(3, 3), close,
         [Figure("executions of a GET", most=2), Figure("other requests that fail, of 100", chance=2),
-         Figure("other requests at the standby", chance=2)]),
+         Figure("other requests at the standby", chance=2, excused=("nginx",))]),
     *(Row(f"G3-{percent}", f"{percent} % of the packets to and from three instances are lost", Service(3, deadline=20),
           partial(lose_packets, percent), [Figure("failed of 300", chance=3)]) for percent in (2, 5, 10)),
     Row("G4", "300 requests of 0.1 s at once; two instances with one worker and an accept queue of 100",
