@@ -5,6 +5,7 @@ import dev.rollcall.client.wire.ConnectProbe;
 import dev.rollcall.client.wire.Listing;
 import dev.rollcall.registry.balance.Retries;
 import dev.rollcall.registry.balance.ServerHealth;
+import dev.rollcall.registry.balance.ServiceHealth;
 import java.net.URI;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.ServiceInstance;
@@ -39,8 +40,9 @@ final class BalancedInstance extends EndpointInstance {
         long now = System.nanoTime();
         int generation = health.generation();
         probe.responded();
+        balancer.health.responseBegan(health, generation, now);
         balancer.health.returned(health, status, now);
-        // Spring does not tell when the request began, and a late error must not end an ejection.
+        // Spring does not tell when the request began, and a late error must not end an ejection for errors.
         if (status < 500) {
             balancer.health.responded(health, generation, now);
         }
@@ -49,6 +51,8 @@ final class BalancedInstance extends EndpointInstance {
     void failed(Failure failure) {
         if (failure == Failure.NO_CONNECTION) {
             balancer.health.connectFailed(health, health.generation(), System.nanoTime());
+        } else if (failure == Failure.CONNECT_TIMEOUT) {
+            balancer.health.connectTimedOut(health, health.generation(), System.nanoTime());
         } else if (failure != Failure.OTHER) {
             balancer.health.requestFailed(health, health.generation(), System.nanoTime());
         }
@@ -59,33 +63,48 @@ final class BalancedInstance extends EndpointInstance {
         return balancers.getProperties(getServiceId()).getRetry().isEnabled();
     }
 
-    /** Returns whether a request that is safe to repeat gets another attempt. The failure has to be counted first. */
-    boolean mayRetry(Retries retries, Failure failure) {
-        return failure == Failure.NO_CONNECTION
-                ? retries.afterConnectFailure(balancer.health, System.nanoTime())
-                : failure.allowsRetry() && retries.afterOtherFailure();
+    /**
+     * Returns whether a request that is safe to repeat gets another attempt. The failure has to be counted first.
+     *
+     * @param unsent whether it is certain that this attempt has sent nothing
+     */
+    boolean mayRetry(Retries retries, Failure failure, boolean unsent) {
+        ServiceHealth service = balancer.health;
+        long now = System.nanoTime();
+        return switch (failure) {
+            case NO_CONNECTION ->
+                unsent ? retries.afterConnectFailure(service) : retries.afterUncertainFailure(service);
+            case CONNECT_TIMEOUT ->
+                unsent ? retries.afterConnectTimeout(service, now) : retries.afterUncertainFailure(service);
+            case CONNECTION_LOST -> unsent ? retries.afterUnsentFailure() : retries.afterSentFailure(service, now);
+            case RESPONSE_TIMEOUT, OTHER -> false;
+        };
     }
 
     /**
-     * Returns the instance for the next attempt of a blocking client; null if there is none.
+     * Returns the instance for the second attempt of a blocking client; null if there is none. Such clients do not tell whether they
+     * have sent a request, so there is no third attempt.
      *
      * @param repeatable whether the request is idempotent and can be sent again
      */
     @Nullable
-    BalancedInstance nextAttempt(Retries retries, Failure failure, boolean repeatable) {
-        if (!mayRetry(retries, failure) || !(repeatable || wasNotReached(failure))) {
+    BalancedInstance nextAttempt(Retries retries, Throwable thrown, boolean repeatable) {
+        Failure failure = Failure.of(thrown);
+        boolean safe =
+                failure.isOfConnect() ? repeatable || wasNotReached() : repeatable && Failure.isOfReactorNetty(thrown);
+        if (!safe || !mayRetry(retries, failure, false)) {
             return null;
         }
         Response<ServiceInstance> chosen =
-                balancer.choose(new DefaultRequest<>(), true).block();
+                balancer.chooseAgain(new DefaultRequest<>(), true).block();
         return chosen != null && chosen.getServer() instanceof BalancedInstance next ? next : null;
     }
 
     /**
-     * Returns whether a request has not reached this instance, for clients that do not tell. Blocks. The exception alone is no
-     * proof, because the instance may have executed the request and redirected the client to an unreachable address.
+     * Returns whether a request that got no connection has not reached this instance. Blocks. The exception alone is no proof,
+     * because the instance may have executed the request and redirected the client to an unreachable address.
      */
-    private boolean wasNotReached(Failure failure) {
-        return failure == Failure.NO_CONNECTION && !probe.connects().join();
+    private boolean wasNotReached() {
+        return probe.connects().join() != ConnectProbe.Result.CONNECTED;
     }
 }

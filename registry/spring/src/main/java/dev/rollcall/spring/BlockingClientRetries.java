@@ -28,7 +28,7 @@ final class BlockingClientRetries extends BlockingLoadBalancerClient {
         if (!(request instanceof HttpRequestLoadBalancerRequest<T> http) || http.getHttpRequest() == null) {
             return super.execute(service, request);
         }
-        Retries retries = new Retries(System.nanoTime());
+        Retries retries = new Retries();
         boolean idempotent =
                 Retries.isIdempotent(http.getHttpRequest().getMethod().name());
         WatchedRequest<T> watched = new WatchedRequest<>(http);
@@ -42,7 +42,7 @@ final class BlockingClientRetries extends BlockingLoadBalancerClient {
                 return execute(service, next, new LoadBalancerRequestAdapter<>(watched, context));
             } catch (IOException thrown) {
                 next = watched.instance instanceof BalancedInstance failed && failed.retriesAreEnabled(balancers)
-                        ? failed.nextAttempt(retries, Failure.of(thrown), idempotent)
+                        ? failed.nextAttempt(retries, thrown, idempotent)
                         : null;
                 if (next == null) {
                     throw thrown;

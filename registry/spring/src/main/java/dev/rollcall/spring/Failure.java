@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 /** What an exception of an HTTP client says about the instance. */
 enum Failure {
     NO_CONNECTION,
+    CONNECT_TIMEOUT,
     CONNECTION_LOST,
     /** The application has limited the time of a response. A retry would multiply that time. */
     RESPONSE_TIMEOUT,
@@ -22,10 +23,11 @@ enum Failure {
     private static final int MAX_CAUSES = 10;
 
     static Failure of(Throwable thrown) {
-        List<Throwable> causes = Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
-                .limit(MAX_CAUSES)
-                .toList();
-        if (causes.stream().anyMatch(Failure::isOfConnect)) {
+        List<Throwable> causes = causes(thrown);
+        if (causes.stream().anyMatch(Failure::isConnectTimeout)) {
+            return CONNECT_TIMEOUT;
+        }
+        if (causes.stream().anyMatch(Failure::isOtherConnectFailure)) {
             return NO_CONNECTION;
         }
         // Each HTTP client has classes of its own for timeouts, and the starter depends on none of them.
@@ -36,18 +38,38 @@ enum Failure {
         return !cancelled && causes.stream().anyMatch(IOException.class::isInstance) ? CONNECTION_LOST : OTHER;
     }
 
-    boolean allowsRetry() {
-        return this == NO_CONNECTION || this == CONNECTION_LOST;
+    /** Whether Reactor Netty has lost the connection. It never repeats a sent request by itself, as most other clients do. */
+    static boolean isOfReactorNetty(Throwable thrown) {
+        return causes(thrown).stream()
+                .anyMatch(cause -> cause.getClass().getName().startsWith("reactor.netty."));
     }
 
-    private static boolean isOfConnect(Throwable cause) {
-        String message = String.valueOf(cause.getMessage());
+    boolean isOfConnect() {
+        return this == NO_CONNECTION || this == CONNECT_TIMEOUT;
+    }
+
+    boolean allowsRetry() {
+        return isOfConnect() || this == CONNECTION_LOST;
+    }
+
+    private static List<Throwable> causes(Throwable thrown) {
+        return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
+                .limit(MAX_CAUSES)
+                .toList();
+    }
+
+    private static boolean isConnectTimeout(Throwable cause) {
+        return cause.getClass().getName().endsWith("ConnectTimeoutException")
+                // The JDK's sockets have no class for this.
+                || (cause instanceof SocketTimeoutException
+                        && "connect timed out".equalsIgnoreCase(cause.getMessage()));
+    }
+
+    private static boolean isOtherConnectFailure(Throwable cause) {
         return cause instanceof ConnectException
                 || cause instanceof NoRouteToHostException
                 || cause instanceof UnknownHostException
-                || cause.getClass().getName().endsWith("ConnectTimeoutException")
-                // The JDK's sockets have no classes for these two.
-                || (cause instanceof SocketTimeoutException && message.equalsIgnoreCase("connect timed out"))
-                || (cause instanceof SocketException && message.contains("Network is unreachable"));
+                || (cause instanceof SocketException
+                        && String.valueOf(cause.getMessage()).contains("Network is unreachable"));
     }
 }

@@ -53,7 +53,7 @@ final class MvcGatewayRetries extends ProxyExchangeHandlerFunction
         request.servletRequest().setAttribute(SEEN, true);
         boolean hadBody = hasBody(request);
         boolean repeatable = Retries.isIdempotent(request.method().name()) && !hadBody;
-        Retries retries = new Retries(System.nanoTime());
+        Retries retries = new Retries();
         BalancedInstance instance = first;
         while (true) {
             try {
@@ -62,11 +62,10 @@ final class MvcGatewayRetries extends ProxyExchangeHandlerFunction
                 instance.responded(response.statusCode().value());
                 return response;
             } catch (RuntimeException thrown) {
-                Failure failure = Failure.of(thrown);
-                instance.failed(failure);
+                instance.failed(Failure.of(thrown));
                 // A client with interceptors reads the body before it connects.
                 boolean bodyIsLost = hadBody && !hasBody(request);
-                instance = enabled && !bodyIsLost ? instance.nextAttempt(retries, failure, repeatable) : null;
+                instance = enabled && !bodyIsLost ? instance.nextAttempt(retries, thrown, repeatable) : null;
                 if (instance == null) {
                     throw thrown;
                 }

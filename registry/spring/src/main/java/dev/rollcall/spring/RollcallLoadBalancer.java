@@ -35,6 +35,9 @@ final class RollcallLoadBalancer implements ReactorServiceInstanceLoadBalancer {
     /** The attribute of requests for which the application has set a connect timeout or a proxy, which a probe would ignore. */
     static final String NO_PROBE = RollcallLoadBalancer.class.getName() + ".noProbe";
 
+    /** The attribute of requests that cannot be retried, so that their instance has to accept a test connection first. */
+    static final String PROBE = RollcallLoadBalancer.class.getName() + ".probe";
+
     /** @param instances the endpoints, followed by the standby */
     private record Choice(Listing<Endpoint> source, List<BalancedInstance> instances, ServerSelection selection) {}
 
@@ -57,11 +60,19 @@ final class RollcallLoadBalancer implements ReactorServiceInstanceLoadBalancer {
     @Override
     @SuppressWarnings("rawtypes") // Spring's signature
     public Mono<Response<ServiceInstance>> choose(Request request) {
-        return choose(request, false);
+        return choose(request, false, attributesOf(request).containsKey(PROBE));
     }
 
-    /** @param retry whether the request has just failed at another instance */
-    Mono<Response<ServiceInstance>> choose(Request<?> request, boolean retry) {
+    /**
+     * Chooses for a request that has just failed at another instance.
+     *
+     * @param last whether the request may get no further attempt, so that the instance has to accept a test connection first
+     */
+    Mono<Response<ServiceInstance>> chooseAgain(Request<?> request, boolean last) {
+        return choose(request, true, last);
+    }
+
+    private Mono<Response<ServiceInstance>> choose(Request<?> request, boolean retry, boolean alwaysProbe) {
         return supplier.get(request).next().flatMap(instances -> {
             if (instances.isEmpty()) {
                 return Mono.just(new EmptyResponse());
@@ -74,7 +85,7 @@ final class RollcallLoadBalancer implements ReactorServiceInstanceLoadBalancer {
             BalancedInstance picked = pick(choice, instances, retry);
             return attributesOf(request).containsKey(NO_PROBE)
                     ? Mono.just(new DefaultResponse(picked))
-                    : firstReachable(picked, () -> pick(choice, instances, true), new Retries(System.nanoTime()));
+                    : firstReachable(picked, () -> pick(choice, instances, true), new Retries(), alwaysProbe);
         });
     }
 
@@ -95,15 +106,16 @@ final class RollcallLoadBalancer implements ReactorServiceInstanceLoadBalancer {
     }
 
     private Mono<Response<ServiceInstance>> firstReachable(
-            BalancedInstance picked, Supplier<BalancedInstance> others, Retries retries) {
-        if (!picked.probe.isDue()) {
+            BalancedInstance picked, Supplier<BalancedInstance> others, Retries retries, boolean alwaysProbe) {
+        if (!alwaysProbe && !picked.probe.isDue()) {
             return Mono.just(new DefaultResponse(picked));
         }
-        return Mono.fromFuture(picked.probe::connects).flatMap(reachable -> {
-            if (!reachable) {
-                picked.failed(Failure.NO_CONNECTION);
-                if (picked.mayRetry(retries, Failure.NO_CONNECTION)) {
-                    return firstReachable(others.get(), others, retries);
+        return Mono.fromFuture(picked.probe::connects).flatMap(result -> {
+            if (result != ConnectProbe.Result.CONNECTED) {
+                picked.failed(
+                        result == ConnectProbe.Result.TIMED_OUT ? Failure.CONNECT_TIMEOUT : Failure.NO_CONNECTION);
+                if (retries.afterConnectFailure(health)) {
+                    return firstReachable(others.get(), others, retries, alwaysProbe);
                 }
             }
             return Mono.just(new DefaultResponse(picked));

@@ -25,11 +25,14 @@ final class WebClientRetries extends ReactorLoadBalancerExchangeFilterFunction {
 
     /** What the attempts of a request share. */
     private static final class Call {
-        private final Retries retries = new Retries(System.nanoTime());
+        private final Retries retries = new Retries();
         private volatile @Nullable ServiceInstance instance;
 
         /** Whether the client has asked for the body. Reactor Netty does so once it has a connection, others at once. */
         private volatile boolean written;
+
+        /** Reactor Netty never repeats a sent request by itself, as most other clients do. */
+        private volatile boolean usesReactorNetty;
     }
 
     WebClientRetries(LoadBalancerClientFactory balancers, List<LoadBalancerClientRequestTransformer> transformers) {
@@ -47,6 +50,7 @@ final class WebClientRetries extends ReactorLoadBalancerExchangeFilterFunction {
                 .attribute(CALL, call)
                 .body((message, context) -> {
                     call.written = true;
+                    call.usesReactorNetty = message.getClass().getSimpleName().startsWith("Reactor");
                     return request.body().insert(message, context);
                 })
                 .build();
@@ -55,11 +59,13 @@ final class WebClientRetries extends ReactorLoadBalancerExchangeFilterFunction {
             // A body may be a stream that can be read only once.
             boolean repeatable = Retries.isIdempotent(request.method().name())
                     && request.body().equals(BodyInserters.empty());
-            boolean unsent = failure == Failure.NO_CONNECTION && !call.written;
-            boolean again = (repeatable || unsent)
+            boolean safe = failure.isOfConnect()
+                    ? repeatable || !call.written
+                    : repeatable && (call.usesReactorNetty || !call.written);
+            boolean again = safe
                     && call.instance instanceof BalancedInstance failed
                     && failed.retriesAreEnabled(balancers)
-                    && failed.mayRetry(call.retries, failure);
+                    && failed.mayRetry(call.retries, failure, !call.written);
             return again ? attempt(request, next, call) : Mono.error(thrown);
         });
     }
@@ -69,7 +75,7 @@ final class WebClientRetries extends ReactorLoadBalancerExchangeFilterFunction {
         Call call = (Call) Objects.requireNonNull(
                 RollcallLoadBalancer.attributesOf(request).get(CALL));
         Mono<Response<ServiceInstance>> chosen = call.instance instanceof BalancedInstance failed
-                ? failed.balancer.choose(request, true)
+                ? failed.balancer.chooseAgain(request, call.written && !call.usesReactorNetty)
                 : super.choose(service, request);
         return chosen.doOnNext(response -> call.instance = response.getServer());
     }

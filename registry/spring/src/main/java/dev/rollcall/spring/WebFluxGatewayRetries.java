@@ -35,6 +35,9 @@ final class WebFluxGatewayRetries implements GlobalFilter, Ordered {
     /** Marks an exchange that has passed this filter. If it comes again, a filter of the application is retrying it. */
     private static final String SEEN = WebFluxGatewayRetries.class.getName();
 
+    /** The gateway's connect timeout if nothing sets one, which is that of Netty. */
+    private static final int DEFAULT_CONNECT_TIMEOUT_MS = 30_000;
+
     private final LoadBalancerClientFactory balancers;
     private final boolean ownConnectSettings;
 
@@ -44,7 +47,7 @@ final class WebFluxGatewayRetries implements GlobalFilter, Ordered {
         this.ownConnectSettings = ownConnectSettings;
     }
 
-    /** Returns a filter that runs before the load balancer, and turns its probes off where the application's settings apply. */
+    /** Returns a filter that runs before the load balancer, and tells it for which requests to use probes. */
     GlobalFilter probeSwitch() {
         return new ProbeSwitch();
     }
@@ -59,6 +62,9 @@ final class WebFluxGatewayRetries implements GlobalFilter, Ordered {
         public Mono<Void> filter(ServerWebExchange exchange, GatewayFilterChain chain) {
             if (hasConnectSettings(exchange.getRequiredAttribute(GATEWAY_ROUTE_ATTR))) {
                 exchange.getAttributes().put(RollcallLoadBalancer.NO_PROBE, true);
+            } else if (exchange.getRequest().getHeaders().getFirst("Sec-WebSocket-Key") != null) {
+                // The gateway accepts a WebSocket before it connects to the instance, and then cannot retry.
+                exchange.getAttributes().put(RollcallLoadBalancer.PROBE, true);
             }
             return chain.filter(exchange);
         }
@@ -82,15 +88,18 @@ final class WebFluxGatewayRetries implements GlobalFilter, Ordered {
             return chain.filter(exchange);
         }
         Route route = exchange.getRequiredAttribute(GATEWAY_ROUTE_ATTR);
-        if (!hasConnectSettings(route)) {
-            exchange.getAttributes().put(GATEWAY_ROUTE_ATTR, withConnectTimeout(route));
-        }
         if (exchange.getAttributes().put(SEEN, true) != null
                 || route.getFilters().stream().anyMatch(WebFluxGatewayRetries::isRetry)
                 || !instance.retriesAreEnabled(balancers)) {
             return chain.filter(exchange);
         }
-        return attempt(exchange, chain, instance, new Retries(System.nanoTime()));
+        if (hasConnectSettings(route)) {
+            return attempt(exchange, chain, instance, new Retries());
+        }
+        // The short timeout is only for attempts that this filter can repeat.
+        exchange.getAttributes().put(GATEWAY_ROUTE_ATTR, withConnectTimeout(route));
+        return attempt(exchange, chain, instance, new Retries(System.nanoTime(), DEFAULT_CONNECT_TIMEOUT_MS))
+                .doOnTerminate(() -> exchange.getAttributes().put(GATEWAY_ROUTE_ATTR, route));
     }
 
     private Mono<Void> attempt(
@@ -107,19 +116,22 @@ final class WebFluxGatewayRetries implements GlobalFilter, Ordered {
             }
             // Spring reports only the last attempt, which then counts twice if it fails too.
             instance.failed(failure);
-            if (!instance.mayRetry(retries, failure)) {
+            if (!instance.mayRetry(retries, failure, !request.connected)) {
                 return Mono.error(thrown);
             }
             var context = new RequestDataContext(new RequestData(exchange.getRequest(), exchange.getAttributes()));
-            return instance.balancer.choose(new DefaultRequest<>(context), true).flatMap(chosen -> {
-                if (!(chosen.getServer() instanceof BalancedInstance next)) {
-                    return Mono.error(thrown);
-                }
-                ServerWebExchangeUtils.reset(exchange);
-                exchange.getAttributes().put(GATEWAY_LOADBALANCER_RESPONSE_ATTR, chosen);
-                exchange.getAttributes().put(GATEWAY_REQUEST_URL_ATTR, LoadBalancerUriTools.reconstructURI(next, url));
-                return attempt(watched, chain, next, retries);
-            });
+            return instance.balancer
+                    .chooseAgain(new DefaultRequest<>(context), false)
+                    .flatMap(chosen -> {
+                        if (!(chosen.getServer() instanceof BalancedInstance next)) {
+                            return Mono.error(thrown);
+                        }
+                        ServerWebExchangeUtils.reset(exchange);
+                        exchange.getAttributes().put(GATEWAY_LOADBALANCER_RESPONSE_ATTR, chosen);
+                        exchange.getAttributes()
+                                .put(GATEWAY_REQUEST_URL_ATTR, LoadBalancerUriTools.reconstructURI(next, url));
+                        return attempt(watched, chain, next, retries);
+                    });
         });
     }
 
@@ -170,7 +182,7 @@ final class WebFluxGatewayRetries implements GlobalFilter, Ordered {
 
         boolean isSafeAfter(Failure failure) {
             boolean idempotent = Retries.isIdempotent(getMethod().name());
-            return connected ? idempotent && ended && !hasContent : idempotent || failure == Failure.NO_CONNECTION;
+            return connected ? idempotent && ended && !hasContent : idempotent || failure.isOfConnect();
         }
     }
 }

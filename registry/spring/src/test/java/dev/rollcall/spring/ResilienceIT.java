@@ -2,6 +2,8 @@ package dev.rollcall.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
@@ -9,6 +11,7 @@ import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.FreePorts;
 import dev.rollcall.spring.Fixture.Library;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -20,6 +23,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -88,11 +94,28 @@ class ResilienceIT {
             exchange.close();
         }));
         String lost = serviceWithStandby();
-        Caller caller = start(kind, List.of(refusing, breaking, failing, redirecting, lost));
+        String closing = "closing" + SERVICES.incrementAndGet();
+        String crashing = "crashing" + SERVICES.incrementAndGet();
+        for (int i = 0; i < 4; i++) {
+            register(fixture, closing, recording(HttpExchange::close), NEAR);
+            register(fixture, crashing, crashingAtFirstRequest(), NEAR);
+        }
+        Caller caller = start(kind, List.of(refusing, breaking, failing, redirecting, lost, closing, crashing));
+
+        for (String service : List.of(closing, crashing)) {
+            received.clear();
+            assertEquals(FAILED, caller.call(HttpMethod.GET, service, ""));
+            assertTrue(received.size() <= 2, received.size() + " executions at " + service);
+        }
 
         assertEquals("far:order", caller.call(HttpMethod.POST, refusing, "order"));
         assertEquals("west:order", caller.call(HttpMethod.POST, lost, "order"));
-        assertEquals("far:", caller.call(HttpMethod.GET, breaking, ""));
+        received.clear();
+        String repeated = caller.call(HttpMethod.GET, breaking, "");
+        assertEquals(2, received.size(), "the starter or the HTTP client repeats the request");
+        if (kind.equals("webflux") || kind.equals("WebClient")) {
+            assertEquals("far:", repeated);
+        }
 
         received.clear();
         assertEquals(FAILED, caller.call(HttpMethod.POST, breaking, "first"));
@@ -126,6 +149,33 @@ class ResilienceIT {
             Await.until("the host is avoided", () -> balancer.choose(name).getPort() != silent.getLocalPort());
         }
         assertEquals("far:order", waiting.get());
+    }
+
+    @Test
+    void theGatewayOutlastsAFullAcceptQueue() throws Exception {
+        try (ServerSocket busy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                Socket first = new Socket();
+                Socket second = new Socket()) {
+            first.connect(busy.getLocalSocketAddress());
+            second.connect(busy.getLocalSocketAddress());
+            register(fixture, "busy", busy.getLocalPort(), NEAR);
+            Caller caller = start("webflux", List.of("busy"));
+            FutureTask<String> call = new FutureTask<>(() -> caller.call(HttpMethod.POST, "busy", ""));
+            new Thread(call).start();
+            assertThrows(TimeoutException.class, () -> call.get(5, TimeUnit.SECONDS));
+            while (true) {
+                try (Socket accepted = busy.accept()) {
+                    boolean filler =
+                            accepted.getPort() == first.getLocalPort() || accepted.getPort() == second.getLocalPort();
+                    if (!filler && accepted.getInputStream().read(new byte[4_096]) > 0) {
+                        String response = "HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nlate";
+                        accepted.getOutputStream().write(response.getBytes(StandardCharsets.UTF_8));
+                        assertEquals("late", call.get());
+                        return;
+                    }
+                }
+            }
+        }
     }
 
     @Test
@@ -187,6 +237,26 @@ class ResilienceIT {
                 exchange.getResponseBody().write(text);
             }
         });
+    }
+
+    private int crashingAtFirstRequest() throws IOException {
+        ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        Thread thread = new Thread(() -> {
+            while (!server.isClosed()) {
+                try (Socket socket = server.accept()) {
+                    // A test connection sends nothing.
+                    if (socket.getInputStream().read(new byte[4_096]) > 0) {
+                        received.add("crash");
+                        server.close();
+                    }
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+        });
+        thread.setDaemon(true);
+        thread.start();
+        return server.getLocalPort();
     }
 
     private int recording(HttpHandler handler) throws IOException {

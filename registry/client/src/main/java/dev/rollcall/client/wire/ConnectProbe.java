@@ -4,6 +4,7 @@ import dev.rollcall.registry.balance.Retries;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -19,7 +20,14 @@ import org.jspecify.annotations.Nullable;
  * moment, the next one waits for a new TCP connection. Thread-safe.
  */
 public final class ConnectProbe {
-    private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(Retries.CONNECT_TIMEOUT_MS);
+    /** How an attempt to connect has ended. */
+    public enum Result {
+        CONNECTED,
+        FAILED,
+        TIMED_OUT
+    }
+
+    private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final int MAX_UNLISTED = 100;
 
@@ -33,7 +41,7 @@ public final class ConnectProbe {
     private volatile @Nullable Long silentSinceNanos;
 
     /** Guarded by this. */
-    private @Nullable CompletableFuture<Boolean> attempt;
+    private @Nullable CompletableFuture<Result> attempt;
 
     public ConnectProbe(String host, int port) {
         this.host = host;
@@ -77,20 +85,22 @@ public final class ConnectProbe {
     }
 
     /** Returns whether the endpoint accepts a connection. Concurrent callers share one attempt. */
-    public synchronized CompletableFuture<Boolean> connects() {
+    public synchronized CompletableFuture<Result> connects() {
         if (attempt == null || attempt.isDone()) {
             attempt = CompletableFuture.supplyAsync(this::connect, THREADS);
         }
         return attempt.copy();
     }
 
-    private boolean connect() {
+    private Result connect() {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(host, port), Retries.CONNECT_TIMEOUT_MS);
             responded();
-            return true;
+            return Result.CONNECTED;
+        } catch (SocketTimeoutException silent) {
+            return Result.TIMED_OUT;
         } catch (IOException unreachable) {
-            return false;
+            return Result.FAILED;
         }
     }
 }

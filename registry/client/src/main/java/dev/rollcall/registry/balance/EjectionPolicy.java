@@ -11,9 +11,9 @@ import java.time.Duration;
  * @param connectFailures consecutive failures to connect after which a server is ejected. Other servers get all requests
  *     then, even if only one is left
  * @param responseFailures consecutive responses with a status of 500 or more, or consecutive requests without a complete
- *     response, after which a server is ejected. At most half of the servers of a service are ejected for that
+ *     response, after which a server is ejected. At most half of the servers of a site are ejected for that
  * @param minTime duration of the first ejection. It doubles with each further one, until the server has worked for {@code
- *     maxTime}
+ *     maxTime}. It does not double while all servers of the site fail
  * @param maxTime maximum duration of an ejection
  */
 public record EjectionPolicy(int connectFailures, int responseFailures, Duration minTime, Duration maxTime) {

@@ -4,14 +4,17 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apiguardian.api.API;
 
-/** Decides whether one request gets another attempt. Used by one thread at a time. */
+/**
+ * Decides whether one request gets another attempt. A request that was sent is repeated at most once, because it may be what has
+ * crashed its server. One that was not sent may pass many servers. Used by one thread at a time.
+ */
 @API(status = API.Status.INTERNAL)
 public final class Retries {
-    /** The default timeout for a connection. It lets a request pass several vanished hosts within a usual deadline. */
-    public static final int CONNECT_TIMEOUT_MS = 500;
+    /** The timeout of one attempt to connect. Linux repeats a lost SYN after 1 s. */
+    public static final int CONNECT_TIMEOUT_MS = 1_250;
 
-    /** Limits the load that one request causes, and the number of servers that it can crash. */
-    private static final int MAX_ATTEMPTS = 3;
+    /** The attempts of an unsent request if all servers are known to fail. */
+    private static final int MIN_CONNECTS = 3;
 
     /** The standby is used only after each endpoint has failed, and a failed connection costs a server nothing. */
     private static final int MAX_CONNECTS = 32;
@@ -19,11 +22,23 @@ public final class Retries {
     private static final Set<String> IDEMPOTENT = Set.of("GET", "HEAD", "OPTIONS", "TRACE", "PUT", "DELETE");
 
     private final long startNanos;
+    private final long waitMs;
     private int failedConnects;
-    private int failedAttempts;
+    private boolean repeated;
 
-    public Retries(long nowNanos) {
+    /** For a client that keeps its own connect timeout. */
+    public Retries() {
+        this(0, 0);
+    }
+
+    /**
+     * For a client whose connect timeout is replaced by {@link #CONNECT_TIMEOUT_MS}.
+     *
+     * @param waitMs the replaced timeout. A server with a full accept queue is only slow, so attempts that time out go on that long
+     */
+    public Retries(long nowNanos, long waitMs) {
         this.startNanos = nowNanos;
+        this.waitMs = waitMs;
     }
 
     /** Whether a request with this HTTP method may be executed twice. */
@@ -31,18 +46,44 @@ public final class Retries {
         return IDEMPOTENT.contains(method);
     }
 
-    /** Counts a failure to connect that the service already knows of, and returns whether to try again. */
-    public boolean afterConnectFailure(ServiceHealth service, long nowNanos) {
-        failedConnects++;
-        // The default timeout ends before TCP repeats a lost SYN, so even an only server gets a second attempt.
-        boolean defaultTimeout = TimeUnit.NANOSECONDS.toMillis(nowNanos - startNanos) / CONNECT_TIMEOUT_MS == 1;
-        return (failedConnects == 1 && defaultTimeout)
-                || failedConnects < Math.min(MAX_ATTEMPTS, service.size())
-                || (failedConnects < MAX_CONNECTS && service.hasUntriedServer());
+    /** Returns what is left of the replaced timeout; 0 or less after its end. */
+    public long remainingMs(long nowNanos) {
+        return waitMs == 0 ? 0 : waitMs - TimeUnit.NANOSECONDS.toMillis(nowNanos - startNanos);
     }
 
-    /** Counts another failure after which a retry is safe, and returns whether to try again. */
-    public boolean afterOtherFailure() {
-        return ++failedAttempts < MAX_ATTEMPTS;
+    /** Counts a failure to connect that the service already knows of, and returns whether to try again. */
+    public boolean afterConnectFailure(ServiceHealth service) {
+        return ++failedConnects < Math.min(MAX_CONNECTS, service.size())
+                && (failedConnects < MIN_CONNECTS || service.hasUntriedServer());
+    }
+
+    /** Like {@link #afterConnectFailure}, for an attempt that has timed out. */
+    public boolean afterConnectTimeout(ServiceHealth service, long nowNanos) {
+        return waitMs == 0 ? afterConnectFailure(service) : remainingMs(nowNanos) > 0;
+    }
+
+    /** Counts another failure of an unsent request, such as a full pool, and returns whether to try again. */
+    public boolean afterUnsentFailure() {
+        return ++failedConnects < MIN_CONNECTS;
+    }
+
+    /** Returns whether to repeat an idempotent request that was sent, and takes that from the budget of the service. */
+    public boolean afterSentFailure(ServiceHealth service, long nowNanos) {
+        return takeRepetition() && service.budget.tryRepeat(nowNanos);
+    }
+
+    /**
+     * Returns whether to try another server after a failure to connect that may hide a sent request. Some HTTP clients repeat a
+     * request by themselves, and report only that the server, which the request has crashed, refuses the second connection. The
+     * usual cause is a server that was dead before, so this takes nothing from the budget.
+     */
+    public boolean afterUncertainFailure(ServiceHealth service) {
+        return service.size() > 1 && takeRepetition();
+    }
+
+    private boolean takeRepetition() {
+        boolean first = !repeated;
+        repeated = true;
+        return first;
     }
 }

@@ -43,6 +43,8 @@ public final class ServerHealth {
     private volatile boolean unreachable;
 
     private volatile boolean ejected;
+    private volatile boolean hasResponded;
+    private volatile long lastResponseNanos;
     private final AtomicInteger generation = new AtomicInteger();
 
     ServerHealth(EjectionPolicy policy) {
@@ -56,6 +58,10 @@ public final class ServerHealth {
 
     boolean isEjected() {
         return ejected;
+    }
+
+    boolean isUnreachable() {
+        return ejected && unreachable;
     }
 
     boolean isStandby() {
@@ -89,6 +95,21 @@ public final class ServerHealth {
 
     long nextTrialNanos() {
         return nextTrialNanos;
+    }
+
+    void responseBegan(long nowNanos) {
+        lastResponseNanos = nowNanos;
+        hasResponded = true;
+    }
+
+    boolean hasRespondedSince(long nanos) {
+        return hasResponded && lastResponseNanos - nanos > 0;
+    }
+
+    /** Makes retries prefer other servers until the next complete response. */
+    void noteFailure(long sequenceNumber) {
+        lastFailure = sequenceNumber;
+        spotless = false;
     }
 
     /** Counts a failure to connect, and returns whether the server should be ejected. */
@@ -130,11 +151,15 @@ public final class ServerHealth {
         updateSpotless();
     }
 
-    /** Starts or extends an ejection. */
-    void eject(boolean forConnects, long nowNanos) {
+    /**
+     * Starts or extends an ejection.
+     *
+     * @param mayGrow whether it may last longer than the previous one
+     */
+    void eject(boolean forConnects, boolean mayGrow, long nowNanos) {
         unreachable = forConnects;
         boolean relapse = ejected || nowNanos - restoredNanos < policy.maxTime().toNanos();
-        ejections = relapse ? ejections + 1 : 1;
+        ejections = relapse && mayGrow ? ejections + 1 : 1;
         nextTrialNanos = nowNanos + policy.nanos(ejections);
         trying = false;
         spotless = false;
@@ -144,9 +169,14 @@ public final class ServerHealth {
 
     /** Ends an ejection. The next error ejects the server again, unless a success comes first. */
     void restore(long nowNanos) {
+        restoredNanos = nowNanos;
+        restore();
+    }
+
+    /** Ends an ejection for a caller without a clock. */
+    void restore() {
         ejected = false;
         trying = false;
-        restoredNanos = nowNanos;
         failedConnects = Math.min(failedConnects, policy.connectFailures() - 1);
         failedRequests = Math.min(failedRequests, policy.responseFailures() - 1);
         errorResponses = Math.min(errorResponses, policy.responseFailures() - 1);
@@ -164,6 +194,6 @@ public final class ServerHealth {
     }
 
     private void updateSpotless() {
-        spotless = !ejected && failedConnects + failedRequests + errorResponses == 0;
+        spotless = !ejected && lastFailure == 0 && failedConnects + failedRequests + errorResponses == 0;
     }
 }

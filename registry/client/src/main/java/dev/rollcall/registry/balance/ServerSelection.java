@@ -55,7 +55,7 @@ public final class ServerSelection {
     /** Returns the index of the next server. */
     public int next() {
         Available current = current();
-        int trial = trial();
+        int trial = beginRequest();
         return trial >= 0 ? trial : current.rotation.server(picks.getAndIncrement());
     }
 
@@ -65,7 +65,7 @@ public final class ServerSelection {
      */
     public int forKey(String routingKey) {
         Available current = current();
-        int trial = trial();
+        int trial = beginRequest();
         return trial >= 0 ? trial : byKey(routingKey, current.weights);
     }
 
@@ -78,7 +78,7 @@ public final class ServerSelection {
      */
     @API(status = API.Status.INTERNAL)
     public int forRetry(String routingKey, IntPredicate avoided) {
-        long[] weights = usableWeights();
+        long[] weights = usableWeights(true);
         long[] failures = new long[weights.length];
         long oldest = Long.MAX_VALUE;
         for (int i = 0; i < weights.length; i++) {
@@ -114,8 +114,11 @@ public final class ServerSelection {
         return best;
     }
 
-    private int trial() {
-        return service.ejected() == 0 ? -1 : service.trial(healths, nanoClock.getAsLong());
+    /** Counts a request, and returns the index of the server whose trial it is, or -1. */
+    private int beginRequest() {
+        long now = nanoClock.getAsLong();
+        service.budget.requested(now);
+        return service.ejected() == 0 ? -1 : service.trial(healths, now);
     }
 
     private Available current() {
@@ -129,18 +132,20 @@ public final class ServerSelection {
 
     private Available findAvailable() {
         int version = service.version();
-        long[] shares = shares(usableWeights());
+        long[] shares = shares(usableWeights(false));
         return new Available(version, shares, new WeightedRotation(shares));
     }
 
-    /** Returns the weights of the servers in the best tier, and 0 for the others. */
-    private long[] usableWeights() {
+    /** Returns the weights of the servers in the best tier, and 0 for the others. If none is reachable, a retry may use all. */
+    private long[] usableWeights(boolean retry) {
         // Read once, because other threads change the tiers.
         List<ServerHealth.Tier> tiers = healths.stream().map(ServerHealth::tier).toList();
         ServerHealth.Tier best = tiers.stream().min(Comparator.naturalOrder()).orElse(ServerHealth.Tier.HEALTHY);
+        boolean all = retry && best == ServerHealth.Tier.UNREACHABLE;
         long[] weights = new long[servers.size()];
         Arrays.setAll(
-                weights, i -> tiers.get(i) == best ? Math.max(1, servers.get(i).weight()) : 0);
+                weights,
+                i -> all || tiers.get(i) == best ? Math.max(1, servers.get(i).weight()) : 0);
         return weights;
     }
 

@@ -4,9 +4,12 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Health of the servers of one service, as seen by the requests of this process. Shared by all clients and kept when the
@@ -14,10 +17,17 @@ import org.apiguardian.api.API;
  */
 public final class ServiceHealth {
 
+    private static final long CONNECT_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(Retries.CONNECT_TIMEOUT_MS);
+
+    final RetryBudget budget = new RetryBudget();
+
     private final EjectionPolicy policy;
     private final Map<String, ServerHealth> servers = new HashMap<>();
 
     private long failures;
+
+    /** When the last trial began; null before the first. */
+    private @Nullable Long lastTrialNanos;
 
     private volatile int ejected;
     private volatile long nextTrialNanos;
@@ -39,6 +49,11 @@ public final class ServiceHealth {
     /** Forgets all servers except these. */
     public synchronized void retain(Collection<String> keys) {
         servers.keySet().retainAll(keys);
+        for (ServerHealth server : servers.values()) {
+            if (server.isEjected() && !server.isUnreachable() && !isWithinHalf(server)) {
+                server.restore();
+            }
+        }
         changed();
     }
 
@@ -69,21 +84,46 @@ public final class ServiceHealth {
         return ejections.sum();
     }
 
+    /** Returns the number of sent requests that were not repeated, because the budget for that was used up. */
+    @API(status = API.Status.INTERNAL)
+    public long refusedRetries() {
+        return budget.refusals();
+    }
+
     int version() {
         return version.get();
     }
 
     /** No connection could be opened for a request that was started in this generation of the server. */
     public synchronized void connectFailed(ServerHealth server, int generation, long nowNanos) {
-        server.lastFailure = ++failures;
+        server.noteFailure(++failures);
         if (generation == server.generation() && server.connectFailed()) {
             eject(server, true, nowNanos);
         }
     }
 
+    /** Like {@link #connectFailed}, but a server that has responded to other requests meanwhile is only busy, and stays. */
+    @API(status = API.Status.INTERNAL)
+    public synchronized void connectTimedOut(ServerHealth server, int generation, long nowNanos) {
+        if (server.hasRespondedSince(nowNanos - CONNECT_TIMEOUT_NANOS)) {
+            server.noteFailure(++failures);
+        } else {
+            connectFailed(server, generation, nowNanos);
+        }
+    }
+
+    /** The headers of a response were received. That ends an ejection for failures to connect, because a stream may never end. */
+    @API(status = API.Status.INTERNAL)
+    public void responseBegan(ServerHealth server, int generation, long nowNanos) {
+        server.responseBegan(nowNanos);
+        if (server.isUnreachable()) {
+            responded(server, generation, nowNanos);
+        }
+    }
+
     /** A request was sent, but no complete response was received. */
     public synchronized void requestFailed(ServerHealth server, int generation, long nowNanos) {
-        server.lastFailure = ++failures;
+        server.noteFailure(++failures);
         if (generation == server.generation() && server.requestFailed()) {
             ejectAtMostHalf(server, nowNanos);
         }
@@ -128,6 +168,10 @@ public final class ServiceHealth {
             return -1;
         }
         synchronized (this) {
+            if (nowNanos - nextTrialNanos < 0) {
+                return -1;
+            }
+            int longestDue = -1;
             for (int i = 0; i < candidates.size(); i++) {
                 ServerHealth server = candidates.get(i);
                 if (!server.isTrialDue(nowNanos)) {
@@ -137,13 +181,17 @@ public final class ServiceHealth {
                     // Even a trial must not leave the site.
                     server.restore(nowNanos);
                     changed();
-                } else {
-                    server.beginTrial(nowNanos);
-                    scheduleTrial();
-                    return i;
+                } else if (longestDue < 0
+                        || server.nextTrialNanos() - candidates.get(longestDue).nextTrialNanos() < 0) {
+                    longestDue = i;
                 }
             }
-            return -1;
+            if (longestDue >= 0) {
+                candidates.get(longestDue).beginTrial(nowNanos);
+                lastTrialNanos = nowNanos;
+                scheduleTrial();
+            }
+            return longestDue;
         }
     }
 
@@ -151,17 +199,8 @@ public final class ServiceHealth {
         return ServerHealth.bestTier(servers.values()).compareTo(ServerHealth.Tier.FAILING) <= 0;
     }
 
-    /** The endpoints and the standby are counted separately. */
     private void ejectAtMostHalf(ServerHealth server, long nowNanos) {
-        int size = 0;
-        int ejectedThen = 0;
-        for (ServerHealth other : servers.values()) {
-            if (other.isStandby() == server.isStandby()) {
-                size++;
-                ejectedThen += other == server || other.isEjected() ? 1 : 0;
-            }
-        }
-        if (ejectedThen * 2 <= size) {
+        if (isWithinHalf(server)) {
             eject(server, false, nowNanos);
         } else if (server.isEjected()) {
             server.restore(nowNanos);
@@ -169,8 +208,22 @@ public final class ServiceHealth {
         }
     }
 
+    /** Whether at most half of the servers with the same placement are ejected if this one is. */
+    private boolean isWithinHalf(ServerHealth server) {
+        List<ServerHealth> others = othersBeside(server);
+        return (others.stream().filter(ServerHealth::isEjected).count() + 1) * 2 <= others.size() + 1;
+    }
+
+    private List<ServerHealth> othersBeside(ServerHealth server) {
+        return servers.values().stream()
+                .filter(other -> other != server && other.placement == server.placement)
+                .toList();
+    }
+
     private void eject(ServerHealth server, boolean forConnects, long nowNanos) {
-        server.eject(forConnects, nowNanos);
+        // If all servers fail, the cause is a common one, and all of them are needed as soon as it ends.
+        boolean anotherWorks = othersBeside(server).stream().anyMatch(ServerHealth::isSpotless);
+        server.eject(forConnects, anotherWorks, nowNanos);
         ejections.increment();
         changed();
     }
@@ -182,11 +235,19 @@ public final class ServiceHealth {
         version.incrementAndGet();
     }
 
+    /** While no endpoint is reachable, ejections do not grow. The servers then share one trial for each shortest ejection. */
     private void scheduleTrial() {
-        servers.values().stream()
+        OptionalLong earliest = servers.values().stream()
                 .filter(ServerHealth::isEjected)
                 .mapToLong(ServerHealth::nextTrialNanos)
-                .reduce((a, b) -> a - b < 0 ? a : b)
-                .ifPresent(earliest -> nextTrialNanos = earliest);
+                .reduce((a, b) -> a - b < 0 ? a : b);
+        if (earliest.isEmpty()) {
+            return;
+        }
+        long next = earliest.getAsLong();
+        if (lastTrialNanos != null && !hasReachableEndpoint()) {
+            next += Math.max(0, lastTrialNanos + policy.nanos(1) - next);
+        }
+        nextTrialNanos = next;
     }
 }

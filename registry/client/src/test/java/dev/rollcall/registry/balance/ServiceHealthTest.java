@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -128,6 +129,40 @@ class ServiceHealthTest {
             single.returned(last, 503, nanos);
         }
         assertEquals(0, single.ejected());
+    }
+
+    @Test
+    void atMostHalfStayEjectedWhenTheListShrinks() {
+        errors(first, 3);
+        errors(servers.get(1), 3);
+        service.retain(List.of("s0", "s1", "s2"));
+        assertEquals(1, service.ejected());
+        service.retain(List.of("s0", "s1"));
+        assertEquals(1, service.ejected());
+        service.retain(List.of(first.isEjected() ? "s0" : "s1"));
+        assertEquals(0, service.ejected());
+    }
+
+    @Test
+    void theServersOfAnotherSiteDoNotCountTowardTheHalf() {
+        service.place(
+                Map.of("s0", Placement.LOCAL, "s1", Placement.LOCAL, "s2", Placement.REMOTE, "s3", Placement.REMOTE));
+        errors(first, 3);
+        errors(servers.get(1), 3);
+        assertEquals(1, service.ejected());
+    }
+
+    @Test
+    void ejectionsDoNotGrowWhileAllServersFail() {
+        servers.forEach(server -> errors(server, 3));
+        for (int second = 0; second < 10; second++) {
+            advance(1_000);
+            for (int i = 0; i < 2; i++) {
+                int trial = trial();
+                assertTrue(trial >= 0, "a trial in second " + second);
+                errors(servers.get(trial), 1);
+            }
+        }
     }
 
     @Test

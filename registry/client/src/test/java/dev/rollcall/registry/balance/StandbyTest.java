@@ -53,20 +53,84 @@ class StandbyTest {
 
     @Test
     void retriesEndWhenEveryServerHasFailed() {
-        Retries retries = new Retries(nanos);
+        Retries retries = new Retries();
         for (String key : KEYS) {
             refuse(key);
-            assertEquals(!key.equals("y"), retries.afterConnectFailure(health, nanos));
+            assertEquals(!key.equals("y"), retries.afterConnectFailure(health));
         }
     }
 
     @Test
-    void anOnlyServerGetsASecondAttemptOnlyAfterTheDefaultTimeout() {
+    void attemptsThatTimeOutGoOnForAsLongAsTheReplacedTimeout() {
         health.retain(Set.of("a"));
         refuse("a");
-        assertFalse(new Retries(0).afterConnectFailure(health, 0));
-        assertTrue(new Retries(0).afterConnectFailure(health, SECOND / 2));
-        assertFalse(new Retries(0).afterConnectFailure(health, 5 * SECOND));
+        Retries retries = new Retries(0, 30_000);
+        for (int second = 1; second < 30; second++) {
+            assertTrue(retries.afterConnectTimeout(health, second * SECOND));
+        }
+        assertFalse(retries.afterConnectTimeout(health, 30 * SECOND));
+        assertFalse(new Retries(0, 30_000).afterConnectFailure(health), "a refusal");
+        assertFalse(new Retries().afterConnectTimeout(health, SECOND), "the application's own timeout");
+    }
+
+    @Test
+    void aTimeoutEjectsNoServerThatRespondsToOtherRequests() {
+        ServerHealth busy = health.server("a");
+        health.responseBegan(busy, busy.generation(), 0);
+        health.connectTimedOut(busy, busy.generation(), SECOND);
+        assertEquals(0, health.ejected());
+        assertEquals("b", KEYS.get(selection.forRetry("", server -> false)));
+        health.connectTimedOut(busy, busy.generation(), 2 * SECOND);
+        assertEquals(1, health.ejected());
+        health.responseBegan(busy, busy.generation(), 3 * SECOND);
+        assertEquals(0, health.ejected(), "the response may be a stream without an end");
+    }
+
+    @Test
+    void sentRequestsAreRepeatedOnceAndForAFifthOfTheRecentRequests() {
+        Retries once = new Retries();
+        assertTrue(once.afterSentFailure(health, nanos));
+        assertFalse(once.afterSentFailure(health, nanos));
+        assertFalse(once.afterUncertainFailure(health));
+        for (int i = 0; i < 10_000; i++) {
+            selection.next();
+        }
+        nanos += 60 * SECOND;
+        int repeated = 0;
+        for (int i = 0; i < 500; i++) {
+            selection.next();
+            repeated += new Retries().afterSentFailure(health, nanos) ? 1 : 0;
+        }
+        assertEquals(110, repeated);
+        assertEquals(390, health.refusedRetries());
+    }
+
+    @Test
+    void requestsReturnFromTheStandbyWithinSecondsHoweverLongTheOutageWas() {
+        int trials = 0;
+        List.of("a", "b").forEach(this::refuse);
+        for (int tenths = 0; tenths < 400; tenths++) {
+            nanos += SECOND / 10;
+            String key = KEYS.get(selection.next());
+            if (key.equals("a") || key.equals("b")) {
+                trials++;
+                refuse(key);
+            }
+        }
+        assertEquals(40, trials, "one trial a second for the whole service");
+        for (int tenths = 0; tenths < 20; tenths++) {
+            nanos += SECOND / 10;
+            ServerHealth server = health.server(KEYS.get(selection.next()));
+            health.responded(server, server.generation(), nanos);
+        }
+        assertEquals(Set.of("a", "b"), picked());
+    }
+
+    @Test
+    void aRetryReachesAnEjectedStandbyIfNothingElseIsLeft() {
+        List.of("x", "y", "a", "b").forEach(this::refuse);
+        assertEquals(Set.of("a", "b"), picked());
+        assertEquals("x", KEYS.get(selection.forRetry("", server -> false)));
     }
 
     private void refuse(String key) {

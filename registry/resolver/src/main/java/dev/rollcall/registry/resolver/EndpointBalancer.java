@@ -2,6 +2,7 @@ package dev.rollcall.registry.resolver;
 
 import dev.rollcall.registry.balance.ServerHealth;
 import dev.rollcall.registry.balance.ServerSelection;
+import io.netty.channel.ConnectTimeoutException;
 import io.vertx.core.http.ConnectionPoolTooBusyException;
 import io.vertx.core.http.HttpClosedException;
 import io.vertx.core.http.RequestOptions;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -112,13 +114,23 @@ record EndpointBalancer(RollcallOptions options, Function<String, ServiceTraffic
                 server.traffic.unreachable.increment();
                 // A full pool, or a connection that closes before the request is written, shows that the server is
                 // reachable.
-                if (!(failure instanceof ConnectionPoolTooBusyException
+                if (failure instanceof ConnectTimeoutException || failure instanceof TimeoutException) {
+                    server.traffic.health.connectTimedOut(server.health, attempt.generation, nanoClock.getAsLong());
+                } else if (!(failure instanceof ConnectionPoolTooBusyException
                         || failure instanceof HttpClosedException
                         || failure instanceof StreamResetException)) {
                     server.traffic.health.connectFailed(server.health, attempt.generation, nanoClock.getAsLong());
                 }
             }
             options.observer().failed(server.endpoint, attempt.sent, failure);
+        }
+
+        @Override
+        public void reportResponseBegin(Attempt attempt) {
+            Target server = target;
+            if (server != null) {
+                server.traffic.health.responseBegan(server.health, attempt.generation, nanoClock.getAsLong());
+            }
         }
 
         @Override

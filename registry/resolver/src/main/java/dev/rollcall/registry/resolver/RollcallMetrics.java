@@ -56,6 +56,7 @@ public final class RollcallMetrics implements MeterBinder {
                     gauge("list.cached", "1 while the list is one from the cache", now -> now.cached() ? 1 : 0),
                     gauge("list.age.seconds", "Time for which no agent has updated the list", ageSeconds),
                     counter("ejections", Tags.empty(), f -> traffic.health.ejections()),
+                    counter("retries.refused", Tags.empty(), f -> traffic.health.refusedRetries()),
                     counter("requests", Tags.of("outcome", "responded"), f -> traffic.responded.sum()),
                     counter("requests", Tags.of("outcome", "interrupted"), f -> traffic.interrupted.sum()),
                     counter("requests", Tags.of("outcome", "unreachable"), f -> traffic.unreachable.sum()));

@@ -151,7 +151,7 @@ public final class RollcallOptions {
 
     /**
      * Sets whether the resolver retries requests, ejects failing endpoints and uses the standby; true by default. Without that,
-     * the connect timeout is 2 s instead of 0.5 s. A policy that is set with {@link #withEjection} applies in any case.
+     * the connect timeout is that of Vert.x. A policy that is set with {@link #withEjection} applies in any case.
      */
     public RollcallOptions withResilience(boolean on) {
         return with(copy -> copy.resilience = on);

@@ -3,7 +3,6 @@ package dev.rollcall.registry.resolver;
 import dev.rollcall.client.EndpointCache;
 import dev.rollcall.client.FollowedList;
 import dev.rollcall.common.text.TargetText;
-import dev.rollcall.registry.balance.Retries;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -50,9 +49,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RollcallResolver implements AddressResolver<ServiceAddress> {
 
-    private static final int CONNECT_TIMEOUT_WITHOUT_RETRIES_MS = 2_000;
-    private static final int POOL_SIZE_PER_SERVER = 1_000;
-    private static final int WAIT_QUEUE_PER_SERVER = 100;
+    /** Each open stream holds a connection. Vert.x allocates an array of this size for each server in use. */
+    private static final int POOL_SIZE_PER_SERVER = 10_000;
 
     // What the feeds share.
     final Vertx vertx;
@@ -100,20 +98,16 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
     }
 
     /**
-     * Returns a client builder with settings for gateways: this resolver with its load balancer, and per server up to 1,000
-     * connections and 100 queued requests (further requests fail immediately).
+     * Returns a client builder with settings for gateways: this resolver with its load balancer, and up to 10,000 connections per
+     * server.
      *
-     * <p>If a client cannot connect to an endpoint within 0.5 s, it tries the others, and then the standby. A connect timeout in
-     * the application's {@link HttpClientOptions} applies instead. A client with another load balancer gets no retries and no
-     * standby.
+     * <p>If a client cannot connect to an endpoint within 1.25 s, it tries the others, and then the standby. Attempts that time out
+     * go on for 60 s, which is the default timeout of Vert.x. A connect timeout in the application's {@link HttpClientOptions}
+     * applies instead. A client with another load balancer gets no retries and no standby.
      */
     public HttpClientBuilder httpClientBuilder() {
-        int timeoutMs = options.resilience() ? Retries.CONNECT_TIMEOUT_MS : CONNECT_TIMEOUT_WITHOUT_RETRIES_MS;
         HttpClientBuilder builder = vertx.httpClientBuilder()
-                .with(new HttpClientOptions().setConnectTimeout(timeoutMs))
-                .with(new PoolOptions()
-                        .setHttp1MaxSize(POOL_SIZE_PER_SERVER)
-                        .setMaxWaitQueueSize(WAIT_QUEUE_PER_SERVER))
+                .with(new PoolOptions().setHttp1MaxSize(POOL_SIZE_PER_SERVER))
                 .withAddressResolver(this)
                 .withLoadBalancer(balancer);
         return ServiceClientBuilder.around(builder, this);
@@ -121,15 +115,15 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
 
     /**
      * Sends a request to a service. If its method is idempotent and the connection fails before the sender has a result, it is
-     * sent to another endpoint, at most three times in all.
+     * sent once more, to another endpoint. Such repetitions are limited to about a fifth of the requests to the service.
      *
      * @param client from {@link #httpClientBuilder}
      * @param sender sends the whole request each time it is called, as {@code request -> request.send(body)} does
      */
     public <T> Future<T> send(
             HttpClient client, RequestOptions request, Function<HttpClientRequest, Future<T>> sender) {
-        return options.resilience() && request.getServer() instanceof ServiceAddress service
-                ? new RetriedRequest(this, client, service).send(request, sender)
+        return options.resilience() && request.getServer() instanceof ServiceAddress
+                ? new RetriedRequest(this, client, request, false).send(request, sender)
                 : client.request(request).compose(sender);
     }
 

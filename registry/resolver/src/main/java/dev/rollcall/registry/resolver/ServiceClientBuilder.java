@@ -12,6 +12,9 @@ import io.vertx.core.net.SocketAddress;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -27,9 +30,13 @@ final class ServiceClientBuilder {
     private final HttpClientBuilder builder;
     private final RollcallResolver resolver;
 
+    /** The calls of the application. They are made in {@link #build}, where it is known whether the client retries. */
+    private final List<Call> calls = new ArrayList<>();
+
     private boolean ownBalancer;
     private boolean ownResolver;
-    private boolean ownConnectTimeout;
+
+    private record Call(Method method, List<Object> arguments) {}
 
     private interface Handler {
         @Nullable
@@ -52,18 +59,43 @@ final class ServiceClientBuilder {
             ownResolver = arguments[0] != resolver;
         } else if (method.getName().equals("build")) {
             return build();
-        } else if (arguments.length == 1 && arguments[0] instanceof HttpClientOptions options) {
-            ownConnectTimeout = options.getConnectTimeout() != HttpClientOptions.DEFAULT_CONNECT_TIMEOUT;
-            if (!ownConnectTimeout && resolver.options.resilience()) {
-                return builder.with(new HttpClientOptions(options).setConnectTimeout(Retries.CONNECT_TIMEOUT_MS));
-            }
         }
-        return method.invoke(builder, arguments);
+        if (!method.getReturnType().isInstance(builder)) {
+            return method.invoke(builder, arguments);
+        }
+        calls.add(new Call(method, Arrays.asList(arguments)));
+        return builder;
     }
 
-    private Object build() {
+    /** Makes the calls, and returns whether the client has the resolver's connect timeout. Only one that retries gets it. */
+    private boolean applyCalls(boolean retrying) throws ReflectiveOperationException {
+        builder.with(retrying ? withShortTimeout(new HttpClientOptions()) : new HttpClientOptions());
+        boolean shortTimeout = retrying;
+        for (Call call : calls) {
+            Object[] arguments = call.arguments.toArray();
+            if (arguments.length == 1 && arguments[0] instanceof HttpClientOptions options) {
+                shortTimeout = retrying && options.getConnectTimeout() == HttpClientOptions.DEFAULT_CONNECT_TIMEOUT;
+                arguments[0] = shortTimeout ? withShortTimeout(options) : options;
+            } else if (arguments.length == 1 && isConfig(call.method.getParameterTypes()[0])) {
+                shortTimeout = false;
+            }
+            call.method.invoke(builder, arguments);
+        }
+        return shortTimeout;
+    }
+
+    private static HttpClientOptions withShortTimeout(HttpClientOptions options) {
+        return new HttpClientOptions(options).setConnectTimeout(Retries.CONNECT_TIMEOUT_MS);
+    }
+
+    /** Whether this is the type that replaces the options in newer versions of Vert.x. */
+    private static boolean isConfig(Class<?> type) {
+        return type.getSimpleName().equals("HttpClientConfig");
+    }
+
+    private Object build() throws ReflectiveOperationException {
         boolean retrying = resolver.options.resilience() && !ownBalancer && !ownResolver;
-        boolean probing = !ownConnectTimeout;
+        boolean shortTimeout = applyCalls(retrying);
         if (!ownResolver) {
             builder.withAddressResolver(retrying ? resolver.withStandby() : resolver);
         }
@@ -72,9 +104,9 @@ final class ServiceClientBuilder {
             if (method.getName().equals("request")
                     && arguments.length == 1
                     && arguments[0] instanceof RequestOptions options
-                    && options.getServer() instanceof ServiceAddress service) {
+                    && options.getServer() instanceof ServiceAddress) {
                 Future<HttpClientRequest> connected = retrying
-                        ? new RetriedRequest(resolver, client, service).connect(options, probing)
+                        ? new RetriedRequest(resolver, client, options, shortTimeout).connect(options)
                         : client.request(options);
                 boolean hasAuthority = options.getHost() != null && options.getPort() != null;
                 return hasAuthority ? connected : connected.map(ServiceClientBuilder::withAuthority);

@@ -2,11 +2,15 @@ package dev.rollcall.registry.resolver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.client.Rollcall;
 import dev.rollcall.client.Subscription;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.FreePorts;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
@@ -25,6 +29,7 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -74,6 +79,51 @@ class ResilienceTest {
         assertEquals(200, send(HttpMethod.PUT));
         assertThrows(HttpClosedException.class, () -> send(HttpMethod.POST));
         assertEquals(List.of("PUT / breaking", "PUT / far", "POST / breaking"), received);
+    }
+
+    @Test
+    void aSentRequestIsRepeatedOnceAndWithinABudget() {
+        publishWithStandby(IntStream.range(0, 3)
+                .mapToObj(i -> server("b" + i, request -> request.connection().close()))
+                .toArray(JsonObject[]::new));
+        MeterRegistry meters = new SimpleMeterRegistry();
+        new RollcallMetrics(resolver).bindTo(meters);
+        assertThrows(HttpClosedException.class, () -> send(HttpMethod.GET));
+        assertEquals(2, received.size());
+        for (int i = 1; i < 50; i++) {
+            assertThrows(HttpClosedException.class, () -> send(HttpMethod.GET));
+        }
+        double refused = meters.get("rollcall.resolver.retries.refused")
+                .functionCounter()
+                .count();
+        assertTrue(refused > 0);
+        assertEquals(100, received.size() + refused);
+    }
+
+    @Test
+    void aRequestOutlastsAFullAcceptQueue() throws Exception {
+        AtomicInteger timeouts = new AtomicInteger();
+        resolver = RollcallResolver.create(vertx, options.withObserver(new RequestObserver() {
+            @Override
+            public void failed(ServiceEndpoint server, boolean sent, Throwable cause) {
+                timeouts.incrementAndGet();
+            }
+        }));
+        client = resolver.httpClientBuilder().build();
+        try (ServerSocket busy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            agent.publish("orders", FakeAgent.endpoint("busy", busy.getLocalPort()));
+            // These two fill the queue.
+            List<HttpClientRequest> queued = List.of(connect(), connect());
+            Future<HttpClientRequest> waiting = client.request(new RequestOptions().setServer(ORDERS));
+            RequestOptions limited = new RequestOptions().setServer(ORDERS).setConnectTimeout(2_000);
+            assertThrows(Exception.class, () -> client.request(limited).await());
+            Await.until("several attempts have timed out", () -> timeouts.get() >= 5 || waiting.isComplete());
+            busy.accept().close();
+            assertEquals(
+                    busy.getLocalPort(),
+                    waiting.await().connection().remoteAddress().port());
+            queued.forEach(HttpClientRequest::reset);
+        }
     }
 
     @Test
