@@ -4,13 +4,14 @@ import dev.rollcall.registry.resolver.NoEndpointsException;
 import dev.rollcall.registry.resolver.RollcallResolver;
 import dev.rollcall.registry.resolver.ServiceAddress;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.ConnectionPoolTooBusyException;
 import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.HostAndPort;
 import io.vertx.httpproxy.Body;
 import io.vertx.httpproxy.MediaType;
 import io.vertx.httpproxy.ProxyContext;
@@ -27,7 +28,7 @@ import java.util.function.Function;
  * Forwards {@code /<service>/<rest>} as {@code /<rest>} to an instance of the service.
  *
  * <p>If no connection could be opened, nothing was sent, and the resolver retries any request on another instance. A request
- * that was sent without a response may have taken effect. It is retried only if its method is idempotent and it has no
+ * that was sent without a response may have taken effect. It is repeated once, and only if its method is idempotent and it has no
  * body, because the body is not buffered.
  */
 record ForwardingInterceptor(Vertx vertx, RollcallResolver resolver, GatewayStats stats) implements ProxyInterceptor {
@@ -57,6 +58,9 @@ record ForwardingInterceptor(Vertx vertx, RollcallResolver resolver, GatewayStat
         if (cookies.size() > 1) {
             request.headers().set("cookie", String.join("; ", cookies));
         }
+        if (WebSocketTunnel.isRequested(request.proxiedRequest())) {
+            return upgrade(context, ServiceAddress.of(name));
+        }
         boolean hasBody = hasBody(request.proxiedRequest());
         if (!hasBody) {
             // Without a body the request can be sent more than once. The paused original request still has to be read
@@ -76,6 +80,32 @@ record ForwardingInterceptor(Vertx vertx, RollcallResolver resolver, GatewayStat
         }
     }
 
+    /** Returns the refusal of a WebSocket. An accepted one has no result, because the proxy has nothing left to send. */
+    private Future<ProxyResponse> upgrade(ProxyContext context, ServiceAddress service) {
+        AtomicBoolean sent = new AtomicBoolean();
+        return context.client()
+                .request(new RequestOptions().setServer(service))
+                .compose(request -> {
+                    sent.set(true);
+                    return WebSocketTunnel.open(context.request(), withHostOfClient(context, request));
+                })
+                .compose(response -> {
+                    resolver.reportStatus(service, response);
+                    if (response.statusCode() == WebSocketTunnel.SWITCHING_PROTOCOLS) {
+                        WebSocketTunnel.join(context.request().proxiedRequest(), response);
+                        return Promise.<ProxyResponse>promise().future();
+                    }
+                    return WebSocketTunnel.refusal(context.request(), response);
+                })
+                .recover(failure -> respond(context, problem(service, sent.get(), failure)));
+    }
+
+    /** Instances build redirects and links from the Host header. */
+    private static HttpClientRequest withHostOfClient(ProxyContext context, HttpClientRequest request) {
+        HostAndPort host = context.request().proxiedRequest().authority();
+        return host == null ? request : request.authority(host);
+    }
+
     private Future<ProxyResponse> send(ProxyContext context, ServiceAddress service, boolean hasBody) {
         RequestOptions options = new RequestOptions().setServer(service);
         HttpServerResponse toClient = context.request().proxiedRequest().response();
@@ -87,9 +117,11 @@ record ForwardingInterceptor(Vertx vertx, RollcallResolver resolver, GatewayStat
                 return Future.failedFuture(CLIENT_CLOSED);
             }
             sent.set(true);
+            // The response fails too, so Vert.x need not log each lost connection.
+            request.exceptionHandler(lost -> {});
             // The resolver would take the closed connection of the client for one of the instance, and retry.
             return context.request()
-                    .send(request)
+                    .send(withHostOfClient(context, request))
                     .recover(failure ->
                             toClient.closed() ? Future.failedFuture(CLIENT_CLOSED) : Future.failedFuture(failure));
         };
@@ -172,7 +204,7 @@ record ForwardingInterceptor(Vertx vertx, RollcallResolver resolver, GatewayStat
 
     private static GatewayProblem problem(ServiceAddress service, boolean sent, Throwable failure) {
         String detail = service.name() + ": " + failure.getMessage();
-        if (failure instanceof NoEndpointsException || failure instanceof ConnectionPoolTooBusyException) {
+        if (failure instanceof NoEndpointsException) {
             return new GatewayProblem(503, "Service unavailable", detail);
         }
         return new GatewayProblem(502, sent ? "No response" : "Cannot connect", detail);

@@ -9,6 +9,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.dns.AddressResolverOptions;
 import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
@@ -38,6 +39,9 @@ public final class Gateway {
 
     static final String LOOPBACK = "127.0.0.1";
 
+    /** Cookies and tokens can exceed the defaults of Vert.x, which are 4 KiB for the request line and 8 KiB for the headers. */
+    private static final int MAX_HEADER_BYTES = 64 * 1024;
+
     private static final Set<HttpMethod> METHODS_WITHOUT_BODY =
             Set.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS, HttpMethod.TRACE, HttpMethod.DELETE);
 
@@ -52,7 +56,9 @@ public final class Gateway {
                 retries ? agents : agents.withResilience(false).withEjection(EjectionPolicy.DEFAULT);
         this.resolver = RollcallResolver.create(vertx, options.withObserver(stats));
         this.services = services;
-        this.client = resolver.httpClientBuilder().build();
+        this.client = resolver.httpClientBuilder()
+                .with(new HttpClientOptions().setMaxHeaderSize(MAX_HEADER_BYTES))
+                .build();
         ForwardingInterceptor forwarding = new ForwardingInterceptor(vertx, resolver, stats);
         this.proxy = HttpProxy.reverseProxy(new ProxyOptions().setSupportWebSocket(false), client)
                 .addInterceptor(forwarding);
@@ -84,7 +90,12 @@ public final class Gateway {
             Vertx vertx, RollcallOptions agents, List<String> services, String host, int port, boolean retries)
             throws TimeoutException {
         Gateway gateway = new Gateway(vertx, agents, services, retries);
-        return vertx.createHttpServer(new HttpServerOptions().setHandle100ContinueAutomatically(true))
+        HttpServerOptions options = new HttpServerOptions()
+                .setHandle100ContinueAutomatically(true)
+                .setMaxInitialLineLength(MAX_HEADER_BYTES)
+                .setMaxHeaderSize(MAX_HEADER_BYTES);
+        options.getInitialSettings().setMaxHeaderListSize(MAX_HEADER_BYTES);
+        return vertx.createHttpServer(options)
                 .requestHandler(gateway::handle)
                 .listen(port, host)
                 .await(10, TimeUnit.SECONDS);

@@ -1,18 +1,27 @@
 package dev.rollcall.examples;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.balance.EjectionPolicy;
 import dev.rollcall.registry.resolver.RollcallOptions;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.ClientWebSocket;
 import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.PoolOptions;
+import io.vertx.core.http.UpgradeRejectedException;
+import io.vertx.core.http.WebSocketClient;
 import io.vertx.core.json.JsonObject;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,6 +29,8 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -175,6 +186,74 @@ class GatewayTest {
     }
 
     @Test
+    void carriesMoreThanAThousandStreamsToOneInstance() throws Exception {
+        int streams = 1_200;
+        agent.publish(
+                "events", serve(request -> request.response().setChunked(true).write("data: 1\n\n")));
+        int gateway = gateway(true);
+        HttpClient many = vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(streams));
+        List<Future<HttpClientResponse>> opened = new ArrayList<>();
+        for (int i = 0; i < streams; i++) {
+            opened.add(many.request(HttpMethod.GET, gateway, "127.0.0.1", "/events/")
+                    .compose(request -> request.send())
+                    .onSuccess(response -> response.exceptionHandler(closed -> {})));
+        }
+        Future.all(opened).await(60, TimeUnit.SECONDS);
+        opened.forEach(response -> assertEquals(200, response.result().statusCode()));
+        many.close().await(20, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void carriesWebSocketsAndTheirRefusals() throws Exception {
+        agent.publish("chat", refused(), serve(request -> {
+            if (request.path().equals("/open")) {
+                request.toWebSocket()
+                        .onSuccess(socket -> socket.writeTextMessage("welcome")
+                                .onSuccess(v -> socket.textMessageHandler(socket::writeTextMessage)));
+            } else {
+                request.response().setStatusCode(403).end("members only");
+            }
+        }));
+        int gateway = gateway(true);
+        WebSocketClient sockets = vertx.createWebSocketClient();
+        for (int i = 0; i < 2; i++) {
+            BlockingQueue<String> messages = new LinkedBlockingQueue<>();
+            ClientWebSocket socket = sockets.webSocket().textMessageHandler(messages::add);
+            socket.connect(gateway, "127.0.0.1", "/chat/open").await(20, TimeUnit.SECONDS);
+            assertEquals("welcome", messages.poll(20, TimeUnit.SECONDS));
+            socket.writeTextMessage("hello");
+            assertEquals("hello", messages.poll(20, TimeUnit.SECONDS));
+            socket.close().await(20, TimeUnit.SECONDS);
+        }
+        UpgradeRejectedException refusal = assertThrows(
+                UpgradeRejectedException.class,
+                () -> sockets.connect(gateway, "127.0.0.1", "/chat/closed").await(20, TimeUnit.SECONDS));
+        assertEquals("403 members only", refusal.getStatus() + " " + refusal.getBody());
+        sockets.close().await(20, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void carriesLargeHeadersAndKeepsTheHost() throws Exception {
+        String large = "x".repeat(30_000);
+        agent.publish(
+                "shop",
+                serve(request -> request.response()
+                        .putHeader("set-cookie", request.getHeader("cookie"))
+                        .putHeader("location", "http://" + request.getHeader("host") + "/")
+                        .end()));
+        int gateway = gateway(true);
+        HttpClient roomy = vertx.createHttpClient(new HttpClientOptions().setMaxHeaderSize(65_536));
+        HttpClientResponse response = roomy.request(
+                        HttpMethod.GET, gateway, "127.0.0.1", "/shop/?" + large.substring(0, 8_000))
+                .compose(request -> request.putHeader("cookie", large).send())
+                .await(20, TimeUnit.SECONDS);
+        assertEquals(200, response.statusCode());
+        assertEquals(large, response.getHeader("set-cookie"));
+        assertEquals("http://127.0.0.1:" + gateway + "/", response.getHeader("location"));
+        roomy.close().await(20, TimeUnit.SECONDS);
+    }
+
+    @Test
     void isReadyOnceServicesAreLoaded() throws Exception {
         int gateway = Gateway.start(
                         vertx, RollcallOptions.of(agent.address()), List.of("orders"), Gateway.LOOPBACK, 0, true)
@@ -193,6 +272,15 @@ class GatewayTest {
 
     private int service(String id) throws TimeoutException {
         return ExampleService.start(vertx, "orders", id, 0).actualPort();
+    }
+
+    private int serve(Handler<HttpServerRequest> handler) throws TimeoutException {
+        return vertx.createHttpServer(
+                        new HttpServerOptions().setMaxHeaderSize(65_536).setMaxInitialLineLength(65_536))
+                .requestHandler(handler)
+                .listen(0, "127.0.0.1")
+                .await(20, TimeUnit.SECONDS)
+                .actualPort();
     }
 
     private int echo() throws TimeoutException {
