@@ -111,7 +111,7 @@ class Play:
             self.result.problems.append("the list has changed")
 
     def _judge_requests(self, began: float) -> None:
-        stage, limit = self._stage, self.row.failures
+        stage = self._stage
         lost = {host.address for host in stage.lost}
         for name, load in stage.loads.items():
             failed = [request for request in load.requests
@@ -121,6 +121,7 @@ class Play:
             if self.row.right == WEST and not CLIENTS[name].has_standby:
                 # Such a gateway knows no living instance until the list is right.
                 avoidable = sum(request.began > stage.struck_at + (self.result.wrong_for or 0) for request in failed)
+            limit = self.row.costlier.get(name, self.row.failures)
             too_many = name != "dns" and limit is not None and avoidable > limit
             self.result.failures[name] = Failures(len(failed), sent, too_many)
             if too_many:

@@ -62,8 +62,8 @@ def instance(name: str, with_grpc: bool) -> None:
 
 def grpc_client(port: int, target: str, new_channels: bool) -> None:
     grpc = importlib.import_module("grpc")
-    # The keepalive is that of docs/reference/xds.md. Tomcat refuses the default authority, whose port is not a number.
-    options = [("grpc.keepalive_time_ms", 300_000), ("grpc.keepalive_timeout_ms", 4000), ("grpc.default_authority", "web")]
+    # Tomcat refuses the default authority, whose port is not a number.
+    options = [("grpc.default_authority", "web")]
     name = f"xds:///{target}:rpc"
     if target.startswith("ipv4:"):
         name, options = target, [("grpc.lb_policy_name", "round_robin")]

@@ -21,6 +21,11 @@ def time_limit(row: Row) -> str:
     return "never wrong" if row.seconds == NEVER_WRONG else f"{row.seconds} s"
 
 
+def failures_limit(row: Row) -> str:
+    others = "".join(f"; {CLIENTS[name].title} {limit}" for name, limit in row.costlier.items())
+    return "" if row.failures is None else f"{row.failures}{others}"
+
+
 def time_cell(row: Row, result: Result) -> str:
     if result.wrong_for is None:
         return duration(result)
@@ -44,7 +49,7 @@ def table(rows: list[Row], rollcall: dict[str, Result], consul: dict[str, Result
         "Must: list right in": [time_limit(row) for row in rows],
         "Wrong list for": [time_cell(row, rollcall[row.name]) for row in rows if rollcall],
         "With Consul": [duration(consul.get(row.name)) for row in rows],
-        "Must: a gateway fails at most": ["" if row.failures is None else str(row.failures) for row in rows if rollcall],
+        "Must: a gateway fails at most": [failures_limit(row) for row in rows if rollcall],
     }
     for name, client in CLIENTS.items():
         columns[client.title] = [failures_cell(rollcall[row.name].failures.get(name)) for row in rows if rollcall]

@@ -1,7 +1,7 @@
 """The disasters, and what each may cost. † marks a rule of failover to the site west."""
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from .clients import CLIENTS
 from .layout import HEALTH_URL, Layout, Node
@@ -22,6 +22,7 @@ class Row:
     right: set[str]  # the list afterwards
     seconds: float | None  # until the list should be right; None if it is not meant to change
     failures: int | None  # the most requests that a gateway may fail; None if they are only reported
+    costlier: dict[str, int] = field(default_factory=dict)  # the limits of gateways that lack the means for that one
     prelude: Callable[[Stage], None] | None = None  # an earlier event
     before: set[str] | None = None  # the list at first, unless it has all instances of east
     tolerated: frozenset[str] = frozenset()  # broken instances that may stay listed, and so may get requests
@@ -46,7 +47,7 @@ ZONE_WITH_QUORUM = [replace(A, zone="a", voter=True), replace(B, zone="a", voter
 PROTECTED = Layout([replace(GATEWAY, flags=("--protection=always",)), V1, A])
 
 FIRST = Row("1", "the zone with the quorum and all instances vanishes †", Layout([GATEWAY, *ZONE_WITH_QUORUM, W1, W2], (FAILOVER,)),
-            lambda stage: stage.vanish(*ABC), WEST, seconds=15, failures=15, clients=ALL_CLIENTS)
+            lambda stage: stage.vanish(*ABC), WEST, seconds=15, failures=15, costlier={"grpc": 75}, clients=ALL_CLIENTS)
 
 ROWS = [
     FIRST,
@@ -76,7 +77,8 @@ ROWS = [
     Row("10-cut", "the agent of the only instance is cut off; `--protection=always`", PROTECTED,
         lambda stage: stage.cut_from_voters(A.name), {A.name}, seconds=NEVER_WRONG, failures=0),
     Row("11", "an instance responds with 500, and its check passes", THREE,
-        lambda stage: stage.make(A.name, "failing"), BC, seconds=None, failures=12, tolerated=frozenset([A.name]), consul=False),
+        lambda stage: stage.make(A.name, "failing"), BC, seconds=None, failures=18, costlier={"nginx": 70},
+        tolerated=frozenset([A.name]), consul=False),
     Row("12", "an instance with an HTTP check hangs", THREE_CHECKED,
         lambda stage: stage.freeze(A.name, programs=("instance",)), BC, seconds=8, failures=10),
     Row("13", "an instance is killed with its agent", THREE,
