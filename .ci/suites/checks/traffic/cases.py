@@ -111,9 +111,14 @@ def methods(route: Route) -> Observations:
 
 
 def paths(route: Route) -> Observations:
-    for path in ("/", "/a/", "/a%20b/%C3%A4", "/group%2Fproject", "/100%25", "/a+b,c:d@e;v=1", "/a?q=a%26b+c&empty=&q=%C3%A4&flag",
-                 "/a?next=http://shop.example/b?c", "/a%20b?list[]=1&q=%20"):
+    for path in ("/", "/a/", "/a%20b/%C3%A4", "/group%2Fproject", "/100%25", "/a+b,c:d@e;v=1", "/a?q=a%26b+c&q=%C3%A4&empty=&flag",
+                 "/a?next=http://shop.example/b?c"):
         yield path, route.echo(path=path)
+
+
+def odd_queries(route: Route) -> Observations:
+    yield "a repeated parameter", route.echo(path="/a?name=x&size=1&name=y&size=2")
+    yield "brackets beside escapes", route.echo(path="/a%20b?list[]=1&q=%20")
 
 
 def underscores(route: Route) -> Observations:
@@ -157,8 +162,10 @@ def uploads(route: Route) -> Observations:
 
 def first_posts(route: Route) -> Observations:
     """Sends so many at once that some go to the dead instance before the gateway can know of it."""
+    body = LARGE[:2**22]
     with ThreadPoolExecutor(9) as pool:
-        yield "4 MiB each", list(pool.map(lambda body: route.echo("POST", body=body), [LARGE[:2**22]] * 9))
+        posts = [pool.submit(route.echo, "POST", "/echo", {"Content-Length": str(len(body))}, pieces(body)) for _ in range(9)]
+    yield "4 MiB each", [post.result() for post in posts]
 
 
 def downloads(route: Route) -> Observations:

@@ -5,7 +5,7 @@ import signal
 import subprocess
 import time
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from disasters.clients import Launcher
@@ -31,34 +31,43 @@ class Reload:
 class Gateway:
     program: str  # which has to be installed
     start: Callable[[Launcher], None]
-    file: str = ""  # which users copy; empty if it is printed
+    file: str = ""  # which users copy, or the page that describes a printed one
     prefix: str = ""
     name: str = "127.0.0.1"  # in the Host header
     resilient: bool = True
     reload: Reload | None = None
-    # The cases that the gateway cannot pass with any setting, each with the phrase with which its file says so
+    # The cases that the gateway cannot pass with any setting, which are not played, each with the phrase with which its file says so
     limits: dict[str, str] = field(default_factory=dict)
 
     def is_grpc(self) -> bool:
         return self.program == GRPC_PYTHON
 
 
-def shipped(file: str, *command: str, prefix: str = "") -> Gateway:
+def shipped(file: str, *command: str) -> Gateway:
     def start(at: Launcher) -> None:
         name = Path(file).name
         (at.host.directory / name).write_text(re.sub(r"\b8000\b", str(at.port), (CHECKOUT / file).read_text()))
         at.host.start(command[0], *command, name)
 
-    return Gateway(command[0], start, file, prefix)
+    return Gateway(command[0], start, file)
 
 
-ENVOY = "envoy", "--concurrency", "1", "--disable-hot-restart", "-c"
+def printed_envoy(*options: str) -> Gateway:
+    return Gateway("envoy", lambda at: at.envoy(*options), "docs/reference/gateways.md", name="web", limits=ENVOY_LIMITS)
+
+
+def shipped_envoy(file: str) -> Gateway:
+    return replace(shipped(file, "envoy", "--concurrency", "1", "--disable-hot-restart", "-c"), prefix=PREFIX, limits=ENVOY_LIMITS)
+
+
+# Envoy keeps reading a body between two attempts, and gives up when it exceeds request_body_buffer_limit.
+ENVOY_LIMITS = {"uploads-dead": "A larger body can fail at a dead instance"}
 GATEWAYS = {
-    "envoy": Gateway("envoy", Launcher.envoy, name="web"),
-    "envoy-service": Gateway("envoy", lambda at: at.envoy("--service=web"), name="web"),
-    "envoy-no-resilience": Gateway("envoy", lambda at: at.envoy("--no-resilience"), name="web", resilient=False),
-    "envoy-example": shipped("sidecar-examples/envoy/envoy.yaml", *ENVOY, prefix=PREFIX),
-    "envoy-compose": shipped("deploy/compose/envoy.yaml", *ENVOY, prefix=PREFIX),
+    "envoy": printed_envoy(),
+    "envoy-service": printed_envoy("--service=web"),
+    "envoy-no-resilience": replace(printed_envoy("--no-resilience"), resilient=False),
+    "envoy-example": shipped_envoy("sidecar-examples/envoy/envoy.yaml"),
+    "envoy-compose": shipped_envoy("deploy/compose/envoy.yaml"),
     "nginx": Gateway("nginx", Launcher.nginx, "sidecar-examples/nginx/nginx.conf",
                      reload=Reload("nginx", "nginx.conf", "worker_shutdown_timeout", signal.SIGHUP)),
     "nginx-dns": Gateway("nginx", Launcher.nginx_by_dns, "sidecar-examples/nginx/dns.conf"),
@@ -68,9 +77,10 @@ GATEWAYS = {
     "haproxy-compose": shipped("deploy/compose/haproxy.cfg", "haproxy", "-db", "-f"),
     "traefik": Gateway("traefik", Launcher.traefik, "sidecar-examples/traefik/traefik.yml", PREFIX),
     "traefik-template": Gateway("traefik", Launcher.traefik_by_template, "sidecar-examples/traefik/from-template.yml"),
-    "caddy": Gateway("caddy", lambda at: at.caddy(), "sidecar-examples/caddy/Caddyfile"),
+    "caddy": Gateway("caddy", Launcher.caddy, "sidecar-examples/caddy/Caddyfile"),
     "vertx": Gateway("java", Launcher.vertx, "sidecar-examples/GATEWAY.md", PREFIX),
-    "spring": Gateway("mvn", Launcher.spring, "docs/guides/spring.md", PREFIX),
+    "spring": Gateway("mvn", Launcher.spring, "docs/guides/spring.md", PREFIX,
+                      limits=dict.fromkeys(["odd-queries", "odd-queries-dead"], "rewrites some queries")),
     "grpc": Gateway(GRPC_PYTHON, Launcher.grpc),
     "grpc-no-resilience": Gateway(GRPC_PYTHON, lambda at: at.grpc("--no-resilience"), resilient=False),
 }

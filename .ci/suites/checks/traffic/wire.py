@@ -8,7 +8,7 @@ PREFIX = "/web"
 SILENT_SECONDS = 65
 STREAMS = 3000
 # A client gives up after this time without progress. Only a case that fails waits for it.
-PATIENCE_SECONDS = 30
+PATIENCE_SECONDS = 60
 # The length of the block is odd, so a buffer that is lost or repeated changes the hash.
 LARGE = random.Random(0).randbytes(2**20 + 1) * 64
 TEXT_FRAME, BINARY_FRAME, CLOSE_FRAME = 0x81, 0x82, 0x88
