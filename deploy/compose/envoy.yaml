@@ -47,6 +47,7 @@ static_resources:
                       domains: ["*"]
                       # A request that was not sent goes on to other endpoints: two in this zone, the other zones and the standby.
                       # With "reset" in retry_on, one request could crash six instances.
+                      # Envoy keeps 1 MiB of a request for that. A larger body can fail at a dead instance.
                       retry_policy:
                         retry_on: connect-failure,refused-stream,reset-before-request
                         num_retries: 5

@@ -3,8 +3,8 @@
   Forwards http://127.0.0.1:8000/ to the instances of the service "web", in the ratio of their weights. In this directory:
 
     rollcall template haproxy.cfg.ftl --to generated.cfg --once
-    haproxy -W -D -p haproxy.pid -f generated.cfg
-    rollcall template haproxy.cfg.ftl --to generated.cfg --exec 'kill -USR2 "$(cat haproxy.pid)"'
+    haproxy -D -p haproxy.pid -f generated.cfg
+    rollcall template haproxy.cfg.ftl --to generated.cfg --exec 'haproxy -D -p haproxy.pid -f generated.cfg -x haproxy.sock -sf $(cat haproxy.pid)'
 -->
 <#-- HAProxy takes weights up to 256, so the largest one becomes 256. Each server passes its rounding error on to the next,
      so that the parts of a split keep their shares. -->
@@ -18,6 +18,8 @@
 global
   # Each change starts a new worker. The old one closes its remaining streams and WebSockets after this time.
   hard-stop-after 5m
+  stats socket unix@haproxy.sock mode 600 level admin expose-fd listeners # passes the port on to the new worker
+  tune.bufsize 32768 # the limit of all headers together
 
 defaults
   mode http

@@ -10,7 +10,7 @@ global:
 
 entryPoints:
   http:
-    address: 127.0.0.1:8000
+    address: 127.0.0.1:8000 # an upload may take 60 s (transport.respondingTimeouts.readTimeout)
 
 providers:
   # Traefik applies at most one change in this time. The default of 2 s would use most of the drain delay.

@@ -9,7 +9,7 @@ global:
 
 entryPoints:
   http:
-    address: 127.0.0.1:8000
+    address: 127.0.0.1:8000 # an upload may take 60 s (transport.respondingTimeouts.readTimeout)
     http:
       # Repeats a request that was not sent with another instance.
       middlewares: [rollcall-retry@http]

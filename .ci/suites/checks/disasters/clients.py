@@ -11,6 +11,8 @@ from .layout import CHECKOUT, GRPC_PYTHON, HERE, JAVA
 from .network import Host
 
 EXAMPLES = CHECKOUT / "sidecar-examples"
+NGINX_RELOAD = "kill -HUP $(cat nginx.pid)"
+HAPROXY_RELOAD = re.findall(r"--exec '(.*)'", (EXAMPLES / "haproxy/haproxy.cfg.ftl").read_text())[0]
 # Caddy writes below the user's home directory otherwise.
 CADDY = ("env", "XDG_CONFIG_HOME=.", "XDG_DATA_HOME=.", "caddy", "run")
 # A header with one question, the name, type A and class IN
@@ -38,11 +40,21 @@ class Launcher:
 
     def nginx(self) -> None:
         # The user namespace has no other user for the workers.
-        command = ["nginx", "-p", str(self.host.directory), "-c", "nginx.conf", "-g", "daemon off; user root root;"]
-        self._follow_template(command, "upstreams.conf.ftl", "upstreams.conf", "HUP")
+        render = self._render("nginx", "upstreams.conf.ftl", "upstreams.conf")
+        self.host.start("nginx", "nginx", "-p", self.host.directory, "-c", "nginx.conf", "-g", "daemon off; user root root;")
+        if self.follows:
+            # The signal would end a program that has no handler yet.
+            self.host.run("curl", "-sS", "--retry", "60", "--retry-delay", "1", "--retry-connrefused", f"http://127.0.0.1:{self.port}/")
+            self.host.start("nginx-template", *render, "--exec", NGINX_RELOAD)
 
     def haproxy(self) -> None:
-        self._follow_template(["haproxy", "-W", "-db", "-f", "generated.cfg"], "haproxy.cfg.ftl", "generated.cfg", "USR2")
+        """A HAProxy that follows changes is a daemon, which ends with the PID namespace."""
+        render = self._render("haproxy", "haproxy.cfg.ftl", "generated.cfg")
+        if self.follows:
+            self.host.run("sh", "-c", f"{HAPROXY_RELOAD.partition(' -x ')[0]} >haproxy.log 2>&1")
+            self.host.start("haproxy-template", *render, "--exec", HAPROXY_RELOAD)
+        else:
+            self.host.start("haproxy", "haproxy", "-db", "-f", "generated.cfg")
 
     def nginx_by_dns(self) -> None:
         self._copy("nginx/dns.conf")
@@ -96,16 +108,12 @@ class Launcher:
         text = text.replace('("web")', f'("{self.target}")').replace(" web.service", f" {self.target}.service")
         (self.host.directory / Path(path).name).write_text(text)
 
-    def _follow_template(self, command: list[str], template: str, output: str, reload_signal: str) -> None:
-        program, render = command[0], [str(self.rollcall), "template", template, "--to", output]
+    def _render(self, program: str, template: str, output: str) -> list[str]:
+        """Renders a template once, and returns the command that follows changes."""
+        render = [str(self.rollcall), "template", template, "--to", output]
         self._copy_files(program)
         self.host.run(*render, "--once")
-        self.host.start(program, *command)
-        if not self.follows:
-            return
-        # The signal would end a program that has no handler yet.
-        self.host.run("curl", "-sS", "--retry", "60", "--retry-delay", "1", "--retry-connrefused", f"http://127.0.0.1:{self.port}/")
-        self.host.start(f"{program}-template", *render, "--exec", f"kill -{reload_signal} {self.host.programs[program].pid}")
+        return render
 
 
 @dataclass(frozen=True)

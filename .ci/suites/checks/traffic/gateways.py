@@ -1,14 +1,13 @@
 """The configurations under test. They share one host and its agent, and each has a port and a directory."""
 
 import re
-import signal
 import subprocess
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from disasters.clients import Launcher
+from disasters.clients import HAPROXY_RELOAD, NGINX_RELOAD, Launcher
 from disasters.isolation import ROLLCALL, require
 from disasters.layout import CHECKOUT, GRPC_PYTHON
 from disasters.network import Host
@@ -21,10 +20,10 @@ HERE = Path(__file__).resolve().parent
 
 @dataclass(frozen=True)
 class Reload:
-    program: str
     file: str
     setting: str  # which ends old workers
-    how: signal.Signals
+    command: str
+    workers: str  # a command that prints their process ids
 
 
 @dataclass(frozen=True)
@@ -36,7 +35,7 @@ class Gateway:
     name: str = "127.0.0.1"  # in the Host header
     resilient: bool = True
     reload: Reload | None = None
-    # The cases that the gateway cannot pass with any setting, which are not played, each with the phrase with which its file says so
+    # The cases beyond the gateway's own limits, which are not played, each with the phrase with which its file says so
     limits: dict[str, str] = field(default_factory=dict)
 
     def is_grpc(self) -> bool:
@@ -60,23 +59,25 @@ def shipped_envoy(file: str) -> Gateway:
     return replace(shipped(file, "envoy", "--concurrency", "1", "--disable-hot-restart", "-c"), prefix=PREFIX, limits=ENVOY_LIMITS)
 
 
-# Envoy keeps reading a body between two attempts, and gives up when it exceeds request_body_buffer_limit.
-ENVOY_LIMITS = {"uploads-dead": "A larger body can fail at a dead instance"}
+# These defaults protect a gateway against clients that hold its memory or its connections.
+ENVOY_LIMITS = dict.fromkeys(["first-posts-dead", "uploads-dead"], "A larger body can fail at a dead instance")
+NGINX_LIMITS = {"silent-upload": "an upload may pause for 60 s"}
+TRAEFIK_LIMITS = {"silent-upload": "an upload may take 60 s"}
 GATEWAYS = {
     "envoy": printed_envoy(),
     "envoy-service": printed_envoy("--service=web"),
     "envoy-no-resilience": replace(printed_envoy("--no-resilience"), resilient=False),
     "envoy-example": shipped_envoy("sidecar-examples/envoy/envoy.yaml"),
     "envoy-compose": shipped_envoy("deploy/compose/envoy.yaml"),
-    "nginx": Gateway("nginx", Launcher.nginx, "sidecar-examples/nginx/nginx.conf",
-                     reload=Reload("nginx", "nginx.conf", "worker_shutdown_timeout", signal.SIGHUP)),
-    "nginx-dns": Gateway("nginx", Launcher.nginx_by_dns, "sidecar-examples/nginx/dns.conf"),
+    "nginx": Gateway("nginx", Launcher.nginx, "sidecar-examples/nginx/nginx.conf", limits=NGINX_LIMITS,
+                     reload=Reload("nginx.conf", "worker_shutdown_timeout", NGINX_RELOAD, "pgrep -P $(cat nginx.pid)")),
+    "nginx-dns": Gateway("nginx", Launcher.nginx_by_dns, "sidecar-examples/nginx/dns.conf", limits=NGINX_LIMITS),
     "haproxy": Gateway("haproxy", Launcher.haproxy, "sidecar-examples/haproxy/haproxy.cfg.ftl",
-                       reload=Reload("haproxy", "generated.cfg", "hard-stop-after", signal.SIGUSR2)),
+                       reload=Reload("generated.cfg", "hard-stop-after", f"{HAPROXY_RELOAD} >>haproxy.log 2>&1", "cat haproxy.pid")),
     "haproxy-dns": Gateway("haproxy", Launcher.haproxy_by_dns, "sidecar-examples/haproxy/haproxy.cfg"),
     "haproxy-compose": shipped("deploy/compose/haproxy.cfg", "haproxy", "-db", "-f"),
-    "traefik": Gateway("traefik", Launcher.traefik, "sidecar-examples/traefik/traefik.yml", PREFIX),
-    "traefik-template": Gateway("traefik", Launcher.traefik_by_template, "sidecar-examples/traefik/from-template.yml"),
+    "traefik": Gateway("traefik", Launcher.traefik, "sidecar-examples/traefik/traefik.yml", PREFIX, limits=TRAEFIK_LIMITS),
+    "traefik-template": Gateway("traefik", Launcher.traefik_by_template, "sidecar-examples/traefik/from-template.yml", limits=TRAEFIK_LIMITS),
     "caddy": Gateway("caddy", Launcher.caddy, "sidecar-examples/caddy/Caddyfile"),
     "vertx": Gateway("java", Launcher.vertx, "sidecar-examples/GATEWAY.md", PREFIX),
     "spring": Gateway("mvn", Launcher.spring, "docs/guides/spring.md", PREFIX,
@@ -102,19 +103,15 @@ def grpc_case(case: str, host: Host, target: str, addresses: Sequence[str]) -> O
 
 def old_workers(host: Host, reload: Reload, route: Route) -> Observations:
     """Shortens the time that the file states, and reloads the gateway while a WebSocket is open."""
-    master, file = host.programs[reload.program], host.directory / reload.file
-
-    def workers() -> set[bytes]:
-        return set(subprocess.run(["pgrep", "-P", str(master.pid)], capture_output=True, check=False).stdout.split())
+    file = host.directory / reload.file
 
     def replace_workers() -> None:
-        old, deadline = workers(), time.monotonic() + PATIENCE_SECONDS
-        while (current := workers()) & old or len(current) != len(old):
+        old, deadline = host.run("sh", "-c", reload.workers).split(), time.monotonic() + PATIENCE_SECONDS
+        host.run("sh", "-c", reload.command)
+        # A process that has ended has no working directory, even while it is a zombie.
+        while any(Path(f"/proc/{worker}/cwd").exists() for worker in old):
             require(time.monotonic() < deadline, "an old worker does not end")
-            # HAProxy ignores the signal while it completes a reload.
-            if current <= old:
-                master.send_signal(reload.how)
-            time.sleep(1)
+            time.sleep(0.2)
 
     text, count = re.subn(rf"^(\s*{reload.setting}) \w+", r"\1 2s", file.read_text(), flags=re.MULTILINE)
     require(count, f"the file has no {reload.setting}")

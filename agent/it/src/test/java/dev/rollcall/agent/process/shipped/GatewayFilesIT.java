@@ -495,6 +495,7 @@ class GatewayFilesIT {
     private String write(String name, String text) throws IOException {
         String local = text.replace("0.0.0.0", "127.0.0.1")
                 .replace("bind :", "bind 127.0.0.1:")
+                .replace("unix@", "unix@" + directory + "/")
                 .replaceAll("\\b8000\\b", "" + port)
                 .replaceAll(":8600\\b", ":" + agent.dnsPort())
                 .replaceAll(":(2379|8080)\\b", ":" + agent.clientPort());
