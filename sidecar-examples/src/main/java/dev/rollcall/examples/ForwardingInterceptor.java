@@ -34,6 +34,7 @@ import java.util.function.Function;
 record ForwardingInterceptor(Vertx vertx, RollcallResolver resolver, GatewayStats stats) implements ProxyInterceptor {
     private static final String CLIENT_CLOSED = "the client has closed its connection";
     private static final long HEADERS_DELAY_MS = 50;
+    private static final int NOT_MODIFIED = 304;
     private static final long HTTP2_INTERNAL_ERROR = 2;
 
     @Override
@@ -151,6 +152,11 @@ record ForwardingInterceptor(Vertx vertx, RollcallResolver resolver, GatewayStat
         }
         HopByHopHeaders.remove(response.headers());
         Body body = response.getBody();
+        if (response.getStatusCode() == NOT_MODIFIED && body.length() < 0) {
+            // The proxy would announce a chunked body, and some clients would wait for it.
+            body.stream().resume();
+            return response.setBody(null);
+        }
         InstanceBody stream = new InstanceBody(body.stream(), cause -> responseTruncated(context, cause));
         response.setBody(Body.body(stream, body.length(), body.mediaType()));
         return response;

@@ -125,6 +125,7 @@ class GatewayResponsesTest {
             ReceivedResponse received = through(client, HttpMethod.GET, head);
             assertEquals(Integer.parseInt(head.substring(9, 12)), received.status);
             assertEquals("", received.body);
+            assertNull(received.headers.get("transfer-encoding"));
         }
         ReceivedResponse toHead = through(client, HttpMethod.HEAD, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n");
         assertEquals("5", toHead.headers.get("content-length"));
