@@ -64,7 +64,7 @@ final class KeyIndex {
             copy(number - 1, 2);
         } else if (number + 1 < pages.length && isSparse(number)) {
             copy(number, 2);
-        } else if (page.hasManyRemovedKeys() || key.length > KeyPage.MAX_PACKED_BYTES) {
+        } else if (page.hasManyRemovedKeys()) {
             copy(number, 1);
         }
     }

@@ -47,6 +47,11 @@ final class KeyPage {
     private volatile byte[] order;
     private int usedSlots;
 
+    /** The {@link #weight} of all used slots, and of those whose keys are removed. */
+    private long usedWeight;
+
+    private long removedWeight;
+
     /** Copies sorted keys, and leaves space for more. */
     KeyPage(byte[] low, byte @Nullable [] high, List<IndexedKey> keys) {
         this.low = low;
@@ -210,6 +215,7 @@ final class KeyPage {
         }
         ends[slot] = (lead(key) << Character.SIZE) | (offset(slot) + packedBytes(key.length));
         ids[slot] = id;
+        usedWeight += weight(slot);
         return slot;
     }
 
@@ -223,6 +229,7 @@ final class KeyPage {
         System.arraycopy(from.suffixes, start, suffixes, offset(slot), from.offset(fromSlot + 1) - start);
         ends[slot] = from.ends[fromSlot] - start + offset(slot);
         ids[slot] = from.ids[fromSlot];
+        usedWeight += MAX_PACKED_BYTES;
         return slot;
     }
 
@@ -232,9 +239,16 @@ final class KeyPage {
         byte[] shrunk = Arrays.copyOf(before, before.length - 1);
         System.arraycopy(before, position + 1, shrunk, position, shrunk.length - position);
         order = shrunk;
+        removedWeight += weight(Byte.toUnsignedInt(before[position]));
     }
 
+    /** The most bytes that a slot keeps for its key. */
+    private int weight(int slot) {
+        return Math.max(MAX_PACKED_BYTES, length(slot));
+    }
+
+    /** Whether a copy frees enough to be worth its cost. One large key among small ones can be enough. */
     boolean hasManyRemovedKeys() {
-        return usedSlots - size() > size() / 4;
+        return removedWeight > (usedWeight - removedWeight) / 4;
     }
 }

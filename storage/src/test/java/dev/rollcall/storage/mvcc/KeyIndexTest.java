@@ -3,21 +3,26 @@ package dev.rollcall.storage.mvcc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
@@ -90,6 +95,50 @@ class KeyIndexTest {
         }
         assertEquals(keys, next);
         assertEquals(0, index.ids.unusedBytes());
+    }
+
+    /** Each new page is a copy of up to 256 keys. */
+    @ParameterizedTest
+    @ValueSource(ints = {8, KeyPage.MAX_PACKED_BYTES, KeyPage.MAX_PACKED_BYTES + 1, 1_000, 5_000})
+    void copiesFewPagesForKeysOfAnyLength(int length) {
+        for (int stride : new int[] {1, -1, 7_919}) {
+            // Either all keys have this length, or every tenth.
+            for (int every : new int[] {1, 10}) {
+                List<byte[]> keys = new ArrayList<>();
+                for (int i = 0; i < 5_000; i++) {
+                    keys.add(Arrays.copyOf(bytes(Math.floorMod(i * stride, 5_000)), i % every == 0 ? length : 8));
+                }
+                KeyIndex index = new KeyIndex();
+                long adding = copiedKeys(keys, key -> index.getOrAdd(key).page());
+                long removing = copiedKeys(keys, key -> {
+                    KeyPage page = Objects.requireNonNull(index.get(key)).page();
+                    index.remove(key);
+                    return page;
+                });
+                String work = adding + " and " + removing + " copies, stride " + stride + ", every " + every;
+                assertTrue(adding < 10L * keys.size() && removing < 10L * keys.size(), work);
+            }
+        }
+    }
+
+    private static long copiedKeys(List<byte[]> keys, Function<byte[], KeyPage> change) {
+        Set<KeyPage> seen = new HashSet<>();
+        return keys.stream()
+                .map(change)
+                .mapToLong(page -> seen.add(page) ? page.size() : 0)
+                .sum();
+    }
+
+    @Test
+    void releasesALargeKeyAmongSmallOnesAtOnce() {
+        KeyIndex index = new KeyIndex();
+        for (int i = 0; i < 200; i++) {
+            index.getOrAdd(bytes(i));
+        }
+        byte[] large = Arrays.copyOf(bytes(7), 10_000);
+        KeyPage holder = index.getOrAdd(large).page();
+        index.remove(large);
+        assertNotSame(holder, Objects.requireNonNull(index.get(bytes(7))).page());
     }
 
     private static long pages(KeyIndex index) {
