@@ -100,6 +100,11 @@ public record CallContext(
         return new CallContext(caller, requireLeader, timeoutMs, cancellation, maxResponseBytes, parts);
     }
 
+    /** Returns this context with a {@link #cancellation}. */
+    public CallContext withCancellation(Cancellation end) {
+        return new CallContext(caller, requireLeader, timeoutMs, end, maxResponseBytes, receiver);
+    }
+
     /** Returns this context with another {@link #maxResponseBytes}. */
     public CallContext withMaxResponseBytes(int bytes) {
         return new CallContext(caller, requireLeader, timeoutMs, cancellation, bytes, receiver);

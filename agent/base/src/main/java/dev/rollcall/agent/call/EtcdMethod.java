@@ -110,6 +110,11 @@ public enum EtcdMethod {
         return kind;
     }
 
+    /** Whether this is a unary call whose duration grows with the store, so that only its caller limits it. */
+    public boolean isMaintenance() {
+        return this == COMPACT || this == DEFRAGMENT || this == HASH || this == HASH_KV;
+    }
+
     /** The call type as named in gRPC metrics. */
     public String type() {
         if (kind != Kind.STREAM) {

@@ -1,5 +1,8 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Cancellation;
+import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.tls.TlsCredentials;
 import io.vertx.core.http.HttpClientOptions;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +39,9 @@ public record ClientOptions(
      */
     public static final ClientOptions DEFAULT =
             new ClientOptions(2_000, 7_000, 32 * 1024 * 1024, 10_000, 500, 3_500, 4_000);
+
+    /** A year, with which no deadline in nanoseconds overflows. */
+    private static final long ENDLESS_MS = 365L * 24 * 3_600_000;
 
     public ClientOptions {
         if (connectTimeoutMs < 1
@@ -91,6 +97,14 @@ public record ClientOptions(
                 probeTimeoutMs,
                 credentials,
                 forOthers);
+    }
+
+    /** The time limit of a unary call. Maintenance without a deadline has none, if the call learns when its caller has gone. */
+    long timeoutMs(EtcdMethod method, CallContext call) {
+        if (call.timeoutMs() > 0) {
+            return call.timeoutMs();
+        }
+        return method.isMaintenance() && !call.cancellation().equals(Cancellation.NEVER) ? ENDLESS_MS : callTimeoutMs;
     }
 
     /** Makes an HTTP client use TLS if the URL of its endpoint is https. */

@@ -407,7 +407,7 @@ public final class Upstream implements Backend {
             this.method = method;
             this.message = message;
             this.call = call;
-            long timeoutMs = call.timeoutMs() > 0 ? call.timeoutMs() : options.callTimeoutMs();
+            long timeoutMs = options.timeoutMs(method, call);
             this.deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         }
 

@@ -13,11 +13,14 @@ import dev.rollcall.agent.api.rpc.MemoryStore;
 import dev.rollcall.agent.api.rpc.RecordedResponses;
 import dev.rollcall.agent.api.rpc.ServerFixture;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.grpc.GrpcServer;
+import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.FreePorts;
+import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
@@ -26,6 +29,7 @@ import dev.rollcall.storage.api.StatusRequest;
 import dev.rollcall.storage.api.WatchCreateRequest;
 import dev.rollcall.storage.api.WatchRequest;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.util.ArrayList;
@@ -85,6 +89,27 @@ class UpstreamTest {
         GrpcServer portOf(MemoryBackend backend) {
             return backend == one ? portOne : portTwo;
         }
+    }
+
+    @Test
+    void maintenanceWithoutADeadlineWaitsAsLongAsItsCaller() {
+        ClientOptions shortCalls = new ClientOptions(20_000, 200, 1 << 20, 1_000, 20_000, 20_000, 20_000);
+        Endpoint member = ServerFixture.endpoint(server.serve(one));
+        Upstream upstream = new Upstream(server.vertx(), List.of(member), shortCalls, new Random(1));
+        server.closeLater(upstream::close);
+        CallContext patient = new CallContext(Caller.AGENT, false, 600_000);
+        server.call(() -> upstream.unary(EtcdMethod.PUT, bytes(put()), patient));
+        Promise<Void> sweep = one.hold(EtcdMethod.COMPACT);
+        one.hold(EtcdMethod.PUT);
+        CallContext connected = new CallContext(Caller.AGENT, false, 0, task -> {});
+        byte[] compact = bytes(
+                CompactionRequest.newBuilder().setRevision(2).setPhysical(true).build());
+        Future<byte[]> compaction = server.on(() -> upstream.unary(EtcdMethod.COMPACT, compact, connected));
+        Await.until("the member has the call", () -> one.executions(EtcdMethod.COMPACT) == 1);
+        EtcdException other = server.error(() -> upstream.unary(EtcdMethod.PUT, bytes(put()), connected));
+        assertEquals(EtcdError.TIMEOUT.text(), other.text());
+        sweep.complete();
+        ServerFixture.await(compaction);
     }
 
     @Test

@@ -70,10 +70,8 @@ import java.util.concurrent.RejectedExecutionException;
 public final class MemberBackend implements Backend, AutoCloseable {
     /** Equal to the number of connections to the state file that read values. */
     private static final int READ_THREADS = 4;
-    /** Limit of running and queued hashes of the whole store. They run one at a time. */
+    /** Limit of running and queued hashes of the whole store. They run one at a time, and wait as long as their callers. */
     private static final int HASHES_MAX = 100;
-
-    private static final long HASH_WAIT_MS = 60_000;
 
     private record EventLoopState(
             Executor loop, WatchHub watches, LeaderMonitor leaderLoss, Set<ServedStream> streams) {
@@ -111,7 +109,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
         long waitMs = limits.requestTimeoutMs();
         ReadWorkers reads = new ReadWorkers(
                 runtime, "reads", READ_THREADS, limits.pendingReads(), waitMs, limits.readResponseBytes());
-        this.hashWorkers = new ReadWorkers(runtime, "hashes", 1, HASHES_MAX, HASH_WAIT_MS, 0);
+        this.hashWorkers = new ReadWorkers(runtime, "hashes", 1, HASHES_MAX, Long.MAX_VALUE, 0);
         this.authentication = new Authentication(runtime, parts, authOptions, limits, this::authChanged);
         Access access = authentication.access();
         ResponseHeaders headers = new ResponseHeaders(parts.info());
@@ -222,9 +220,9 @@ public final class MemberBackend implements Backend, AutoCloseable {
             case TOKEN_LIST -> identities.listTokens(body, context);
             case TOKEN_REVOKE -> identities.revokeToken(body, context);
             case DEFRAGMENT -> maintenance.defragment();
-            case HASH -> maintenance.hash();
+            case HASH -> maintenance.hash(context);
             case DOWNGRADE -> maintenance.downgrade(Requests.parse(DowngradeRequest.parser(), body));
-            case HASH_KV -> maintenance.hashKv(Requests.parse(HashKVRequest.parser(), body));
+            case HASH_KV -> maintenance.hashKv(Requests.parse(HashKVRequest.parser(), body), context);
             case RANGE_STREAM, WATCH, LEASE_KEEP_ALIVE, SNAPSHOT ->
                 throw new IllegalArgumentException(method + " is not a unary call");
             default -> auth.call(method, body, context);
@@ -350,6 +348,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
     @Override
     public void close() {
         closed = true;
+        kv.close();
         unsubscribe.run();
         loops.values().forEach(EventLoopState::endStreams);
     }

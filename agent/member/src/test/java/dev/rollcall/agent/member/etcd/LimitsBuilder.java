@@ -5,6 +5,7 @@ import dev.rollcall.agent.member.etcd.common.EtcdLimits;
 /** Creates limits that differ from the defaults. The methods set the components of the same name. */
 public final class LimitsBuilder {
     private int maxRequestBytes;
+    private long requestTimeoutMs;
     private int pendingReads;
     private long readResponseBytes;
     private int pendingResponses;
@@ -15,6 +16,7 @@ public final class LimitsBuilder {
     public LimitsBuilder() {
         EtcdLimits from = EtcdLimits.DEFAULT;
         maxRequestBytes = from.maxRequestBytes();
+        requestTimeoutMs = from.requestTimeoutMs();
         pendingReads = from.pendingReads();
         readResponseBytes = from.readResponseBytes();
         pendingResponses = from.pendingResponses();
@@ -25,6 +27,11 @@ public final class LimitsBuilder {
 
     public LimitsBuilder maxRequestBytes(int value) {
         maxRequestBytes = value;
+        return this;
+    }
+
+    public LimitsBuilder requestTimeoutMs(long value) {
+        requestTimeoutMs = value;
         return this;
     }
 
@@ -63,7 +70,7 @@ public final class LimitsBuilder {
         return new EtcdLimits(
                 EtcdLimits.DEFAULT.maxTxnOps(),
                 maxRequestBytes,
-                EtcdLimits.DEFAULT.requestTimeoutMs(),
+                requestTimeoutMs,
                 EtcdLimits.DEFAULT.applyBacklogEntries(),
                 pendingReads,
                 readResponseBytes,

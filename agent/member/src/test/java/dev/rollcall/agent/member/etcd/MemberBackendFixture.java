@@ -92,7 +92,7 @@ public final class MemberBackendFixture implements AutoCloseable {
         return join(done);
     }
 
-    private CompletableFuture<byte[]> start(EtcdMethod method, byte[] request, CallContext context) {
+    public CompletableFuture<byte[]> start(EtcdMethod method, byte[] request, CallContext context) {
         CompletableFuture<byte[]> done = new CompletableFuture<>();
         loop.runOnContext(nothing -> calls.unary(method, request, context).onComplete(response -> {
             if (!Context.isOnEventLoopThread()) {

@@ -124,13 +124,26 @@ public final class GatewayRoutes {
 
     private void call(RoutingContext context, GatewayMethod method, CallContext metadata) {
         PartsReceiver receiver = new PartsReceiver();
-        CallContext call = PartsReceiver.suits(method.method()) ? metadata.withReceiver(receiver) : metadata;
+        Promise<Void> ended = Promise.promise();
+        CallContext whole = method.method().isMaintenance()
+                ? metadata.withCancellation(task -> onEnd(context, ended, task))
+                : metadata;
+        CallContext call = PartsReceiver.suits(method.method()) ? whole.withReceiver(receiver) : whole;
         Function<byte[], Future<byte[]>> execute =
                 body -> decode(context, method, body).compose(request -> call(context, method, request, call));
         bodies.read(context, execute)
                 .compose(response -> respond(context, method, response, receiver.parts()))
-                .onComplete(done -> receiver.close())
+                .onComplete(done -> {
+                    receiver.close();
+                    ended.tryComplete();
+                })
                 .onFailure(context::fail);
+    }
+
+    /** Runs a task when the call has its response, or its client has disconnected. */
+    private static void onEnd(RoutingContext context, Promise<Void> ended, Runnable task) {
+        ended.future().onComplete(done -> task.run());
+        ClientDisconnect.handle(context.response(), ended::tryComplete);
     }
 
     /** Decodes the first value of a body. An empty body is an empty message, and the rest is ignored, as in etcd. */

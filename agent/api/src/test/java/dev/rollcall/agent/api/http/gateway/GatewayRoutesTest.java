@@ -33,6 +33,7 @@ import dev.rollcall.agent.tls.CertificateDirectory;
 import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
 import dev.rollcall.storage.api.PutRequest;
@@ -96,6 +97,7 @@ class GatewayRoutesTest {
     private final MemberBackend store =
             new MemberBackend(vertx, member.parts(), EtcdLimits.DEFAULT, MemberConfig.Auth.DEFAULT);
     private final Queue<CallContext> calls = new ConcurrentLinkedQueue<>();
+    private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
     private final ClientMemoryLimiter clients = new ClientMemoryLimiter(vertx, ClientMemoryLimiter.Limits.DEFAULT, 1);
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -114,7 +116,7 @@ class GatewayRoutesTest {
             @Override
             public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
                 calls.add(context);
-                return backend.unary(method, request, context);
+                return backend.unary(method, request, context).onFailure(failures::add);
             }
 
             @Override
@@ -397,6 +399,19 @@ class GatewayRoutesTest {
                         .encode()));
         String queue = "{\"key\":\"bC8=\",\"range_end\":\"bDA=\",\"count_only\":true}";
         Await.until("no caller waits for the lock", () -> !range(queue).containsKey("count"));
+    }
+
+    @Test
+    void maintenanceEndsWhenItsCallerDisconnects() throws Exception {
+        send(request("/v3/kv/put", "{\"key\":\"aw==\"}"));
+        member.deleteCompacted = false;
+        String body = "{\"revision\":2,\"physical\":true}";
+        String head = "POST /v3/kv/compaction HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + body.length();
+        try (Socket caller = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            caller.getOutputStream().write((head + "\r\n\r\n" + body).getBytes(StandardCharsets.US_ASCII));
+            Await.until("the store is compacted", () -> member.kv().compactRevision() == 2);
+        }
+        Await.until("the call is cancelled", () -> failures.stream().anyMatch(EtcdError.CANCELED::matches));
     }
 
     private JsonObject range(String body) {

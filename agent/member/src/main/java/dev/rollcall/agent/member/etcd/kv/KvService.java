@@ -26,6 +26,7 @@ import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Objects;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,10 +36,15 @@ public final class KvService {
     /** Interval at which a physical compaction checks whether the deletion is complete. */
     private static final long COMPACTION_CHECK_MS = 10;
 
+    /** Limit of the calls that wait for a deletion as long as their callers. Further ones have the time limit of a write. */
+    private static final int DELETION_WAITERS_MAX = 100;
+
     private final SharedComponents shared;
     private final KvStore kv;
     private final ResponseHeaders headers;
     private final RequestTimes times;
+    private final Semaphore deletionWaiters = new Semaphore(DELETION_WAITERS_MAX);
+    private volatile boolean closed;
 
     public KvService(SharedComponents shared) {
         this.shared = shared;
@@ -176,22 +182,35 @@ public final class KvService {
                 : scheduled;
     }
 
-    /**
-     * Completes when this member has deleted the compacted revisions. The deletion continues if the request times out.
-     */
+    /** Completes when this member has deleted the compacted revisions. The deletion continues if the call ends earlier. */
     private Future<Void> awaitDeletion(long revision, CallContext context) {
         if (kv.compactFinished() >= revision) {
             return Future.succeededFuture();
         }
+        boolean admitted = deletionWaiters.tryAcquire();
+        long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(admitted ? context.timeoutMs() : shared.timeoutMs(context));
+        long beganNanos = shared.runtime().nanoTime();
         Promise<Void> done = Promise.promise();
-        long deadlineNanos = shared.runtime().nanoTime() + TimeUnit.MILLISECONDS.toNanos(shared.timeoutMs(context));
         long timer = shared.runtime().setPeriodic(COMPACTION_CHECK_MS, id -> {
             if (kv.compactFinished() >= revision) {
                 done.tryComplete();
-            } else if (shared.runtime().nanoTime() - deadlineNanos >= 0) {
+            } else if (closed) {
+                done.tryFail(EtcdError.STOPPED.exception());
+            } else if (timeoutNanos > 0 && shared.runtime().nanoTime() - beganNanos >= timeoutNanos) {
                 done.tryFail(EtcdError.TIMEOUT.exception());
             }
         });
-        return done.future().onComplete(ended -> shared.runtime().cancelTimer(timer));
+        context.cancellation().onEnd(() -> done.tryFail(EtcdError.CANCELED.exception()));
+        return done.future().onComplete(ended -> {
+            shared.runtime().cancelTimer(timer);
+            if (admitted) {
+                deletionWaiters.release();
+            }
+        });
+    }
+
+    /** Ends the calls that wait for a deletion, because their connections can outlast this member. */
+    public void close() {
+        closed = true;
     }
 }

@@ -35,6 +35,7 @@ import io.vertx.core.Promise;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -61,7 +62,10 @@ public final class MaintenanceService {
     private final MemberInfo info;
     private final ReadWorkers hashes;
     /** Hashes that have not started, by the requested revision. */
-    private final Map<Long, Future<HashResult>> queuedHashes = new ConcurrentHashMap<>();
+    private final Map<Long, QueuedHash> queuedHashes = new ConcurrentHashMap<>();
+
+    /** @param callers the number of calls that still wait */
+    private record QueuedHash(Promise<HashResult> result, AtomicInteger callers) {}
 
     public MaintenanceService(SharedComponents shared, ReadWorkers hashes) {
         this.shared = shared;
@@ -128,15 +132,15 @@ public final class MaintenanceService {
     }
 
     /** etcd hashes its whole database file. Here it is the hash of all keys and their history, so that members agree. */
-    public Future<byte[]> hash() {
-        return hashAt(0)
+    public Future<byte[]> hash(CallContext context) {
+        return hashAt(0, context)
                 .map(hash -> headers.response(
                         hash.revision(),
                         HashResponse.newBuilder().setHash(nonZero(hash)).build()));
     }
 
-    public Future<byte[]> hashKv(HashKVRequest request) {
-        return hashAt(request.getRevision()).map(hash -> {
+    public Future<byte[]> hashKv(HashKVRequest request, CallContext context) {
+        return hashAt(request.getRevision(), context).map(hash -> {
             HashKVResponse.Builder response = HashKVResponse.newBuilder()
                     .setHash(nonZero(hash))
                     .setCompactRevision(hash.compactRevision() == 0 ? NEVER_COMPACTED : hash.compactRevision())
@@ -151,30 +155,36 @@ public final class MaintenanceService {
     }
 
     /** Reads the whole store, so calls that wait for a hash of the same revision share its result. */
-    private Future<HashResult> hashAt(long revision) {
-        Promise<HashResult> own = Promise.promise();
-        Future<HashResult> queued = queuedHashes.putIfAbsent(revision, own.future());
-        if (queued == null) {
-            queued = own.future();
+    private Future<HashResult> hashAt(long revision, CallContext context) {
+        QueuedHash own = new QueuedHash(Promise.promise(), new AtomicInteger(1));
+        QueuedHash queued = queuedHashes.merge(revision, own, (earlier, unused) -> {
+            earlier.callers().incrementAndGet();
+            return earlier;
+        });
+        context.cancellation().onEnd(queued.callers()::decrementAndGet);
+        if (queued.equals(own)) {
             hash(revision, own);
         }
         Executor loop = shared.runtime().loop();
         Promise<HashResult> onLoop = Promise.promise();
-        queued.onComplete(result -> loop.execute(() -> onLoop.handle(result)));
+        queued.result().future().onComplete(result -> loop.execute(() -> onLoop.handle(result)));
         return onLoop.future();
     }
 
-    private void hash(long revision, Promise<HashResult> result) {
+    private void hash(long revision, QueuedHash queued) {
         hashes.run(growth -> {
-                    queuedHashes.remove(revision, result.future());
+                    queuedHashes.remove(revision, queued);
+                    if (queued.callers().get() == 0) {
+                        throw EtcdError.CANCELED.exception();
+                    }
                     long began = shared.runtime().nanoTime();
                     HashResult hash = store.kv().hashKv(revision);
                     shared.member().requestTimes().hash(shared.runtime().nanoTime() - began);
                     return hash;
                 })
                 .onComplete(hash -> {
-                    queuedHashes.remove(revision, result.future()); // if it was refused, it did not start
-                    result.handle(hash);
+                    queuedHashes.remove(revision, queued); // if it was refused, it did not start
+                    queued.result().handle(hash);
                 });
     }
 

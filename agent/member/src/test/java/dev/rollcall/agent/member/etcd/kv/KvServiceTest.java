@@ -6,13 +6,17 @@ import static dev.rollcall.agent.member.etcd.MemberBackendFixture.putOf;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
+import dev.rollcall.agent.call.Cancellation;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.member.etcd.FakeMember;
+import dev.rollcall.agent.member.etcd.LimitsBuilder;
 import dev.rollcall.agent.member.etcd.MemberBackendFixture;
 import dev.rollcall.agent.member.etcd.TestSink;
 import dev.rollcall.agent.member.etcd.common.EtcdLimits;
@@ -43,6 +47,7 @@ import dev.rollcall.storage.api.TxnResponse;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.StateLimits;
 import dev.rollcall.storage.member.MemberRole;
+import io.vertx.core.Promise;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -407,6 +412,55 @@ class KvServiceTest {
         local.put("b", "2");
         MemberBackendFixture.join(compaction);
         assertEquals(3, local.member.kv().compactFinished());
+    }
+
+    @Test
+    void physicalCompactionWaitsAsLongAsItsCaller() {
+        holdSweepWithShortRequestTimeout();
+        CompletableFuture<byte[]> patient = compactPhysically(600_000, Cancellation.NEVER);
+        CompletableFuture<byte[]> endless = compactPhysically(0, Cancellation.NEVER);
+        assertFails(EtcdError.TIMEOUT, compactPhysically(200, Cancellation.NEVER));
+        local.member.deleteCompacted = true;
+        local.put("b", "1");
+        MemberBackendFixture.join(patient);
+        MemberBackendFixture.join(endless);
+    }
+
+    @Test
+    void callersThatWaitForASweepAreLimited() {
+        holdSweepWithShortRequestTimeout();
+        Promise<Void> gone = Promise.promise();
+        CompletableFuture<byte[]> first =
+                compactPhysically(0, task -> gone.future().onComplete(ended -> task.run()));
+        for (int i = 1; i < 100; i++) {
+            var unused = compactPhysically(0, Cancellation.NEVER);
+        }
+        assertFails(EtcdError.TIMEOUT, compactPhysically(0, Cancellation.NEVER));
+        local.onLoop(gone::tryComplete);
+        assertFails(EtcdError.CANCELED, first);
+
+        CompletableFuture<byte[]> next = compactPhysically(0, Cancellation.NEVER);
+        assertFails(EtcdError.TIMEOUT, compactPhysically(0, Cancellation.NEVER));
+        local.backend.close();
+        assertFails(EtcdError.STOPPED, next);
+    }
+
+    private void holdSweepWithShortRequestTimeout() {
+        local.close();
+        local = new MemberBackendFixture(
+                new LimitsBuilder().requestTimeoutMs(20).build());
+        local.member.deleteCompacted = false;
+    }
+
+    private CompletableFuture<byte[]> compactPhysically(long timeoutMs, Cancellation cancellation) {
+        CompactionRequest.Builder request = CompactionRequest.newBuilder().setRevision(local.put("a", "1"));
+        CallContext context = new CallContext(Caller.AGENT, false, timeoutMs, cancellation);
+        return local.start(EtcdMethod.COMPACT, request.setPhysical(true).build().toByteArray(), context);
+    }
+
+    private static void assertFails(EtcdError expected, CompletableFuture<byte[]> call) {
+        Throwable failure = MemberBackendFixture.join(call.handle((response, error) -> error));
+        assertError(expected, assertInstanceOf(EtcdException.class, failure));
     }
 
     @Test

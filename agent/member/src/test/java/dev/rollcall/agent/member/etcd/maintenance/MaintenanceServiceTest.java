@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.member.etcd.FakeMember;
@@ -242,6 +243,16 @@ class MaintenanceServiceTest {
     }
 
     /** Starts ten times as many calls as hashes may be queued. */
+    @Test
+    void computesNoHashForACallerThatHasGone() {
+        local.put("a", "1");
+        local.member.requestTimes.clear();
+        CallContext gone = new CallContext(Caller.AGENT, false, 0, Runnable::run);
+        assertError(EtcdError.CANCELED, local.fail(EtcdMethod.HASH_KV, new byte[0], gone));
+        assertEquals(List.of(), List.copyOf(local.member.requestTimes));
+        assertEquals(2, hash(0).getHashRevision());
+    }
+
     @Test
     void concurrentHashesShareOneResult() {
         local.put("a", "1");
