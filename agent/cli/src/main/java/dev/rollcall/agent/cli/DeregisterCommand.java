@@ -34,6 +34,8 @@ final class DeregisterCommand extends RemoteCommand implements Runnable {
         String path = "/v1/external/" + name.label() + "/" + HttpCall.escape(instance);
         JsonReader removed = http.send("DELETE", path, "", "id", AgentHttp.OWNER_TIMEOUT);
         printResult(removed.source(), name.service() + "/" + instance + " is deregistered");
+        out().flush();
+        LastInstances.warn(http, List.of(new InstanceName(name.service(), removed.text("id"))), this::report);
     }
 
     private static String onlyId(AgentHttp http, String service) {

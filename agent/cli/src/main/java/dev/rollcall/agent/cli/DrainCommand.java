@@ -76,6 +76,7 @@ final class DrainCommand extends RemoteCommand implements Runnable {
             if (undo && instance.text("status").equals("draining")) {
                 report(InstanceName.of(instance) + " is still draining: " + maintenanceAdvice(instance));
             }
+            warnOfLastInstances(List.of(new InstanceName(name.service(), instance.text("id"))));
             return;
         }
         requireOneAgent();
@@ -124,6 +125,7 @@ final class DrainCommand extends RemoteCommand implements Runnable {
         List<JsonObject> records = drained.stream().map(JsonReader::source).toList();
         printResult(JsonObject.of("services", records), InstanceTable.of(drained, true));
         warnOfRemainingDrains(drained);
+        warnOfLastInstances(own);
     }
 
     private boolean isSelected(JsonReader instance) {
@@ -165,6 +167,17 @@ final class DrainCommand extends RemoteCommand implements Runnable {
         printResult(result.source(), table.omitEmpty("REGISTERED ID").text());
         out().flush();
         warnOfRemainingDrains(instances);
+        warnOfLastInstances(instances.stream()
+                .filter(one -> isSelected(one) && one.text("status").equals("draining"))
+                .map(InstanceName::of)
+                .toList());
+    }
+
+    private void warnOfLastInstances(List<InstanceName> drained) {
+        if (!undo) {
+            out().flush();
+            LastInstances.warn(agentHttp(), drained, this::report);
+        }
     }
 
     /** A script that restarts a service and calls {@code --undo} must not end the drain that an operator has set. */

@@ -140,6 +140,26 @@ class InstanceCommandsTest {
         assertTrue(run(1, "drain c").contains("rollcall drain c --id ID"));
     }
 
+    /** The list can still show the instance a as passing, because it lags behind the change. */
+    @ParameterizedTest
+    @CsvSource({"drain", "drain web", "drain web --reason disk", "drain web/a", "deregister web/a"})
+    void warnsIfTheLastInstanceLeavesTheTraffic(String line) {
+        String drained = "{'service':'web','id':'a','status':'draining'}";
+        responses.put("GET /v1/agent", "{'services':[" + drained + "]}");
+        responses.put("POST /v1/agent/drain", "{'services':[" + drained + "]}");
+        responses.put("POST /v1/services/web/instances/a/override", drained);
+        responses.put("DELETE /v1/external/web/a", "{'service':'web','id':'a'}");
+        String lookup = "GET /v1/services/web?all=true";
+        String unknown = run(0, line);
+
+        responses.put(lookup, "{'instances':[{'id':'a','status':'passing'},{'id':'b','status':'warning'}]}");
+        assertEquals(unknown, run(0, line));
+        responses.put(lookup, "{'instances':[{'id':'a','status':'passing'},{'id':'b','status':'critical'}]}");
+        assertTrue(run(0, line).startsWith(unknown + "rollcall: web has no healthy instance left"), output::toString);
+        responses.put(lookup, "{'failedOverTo':['west'],'instances':[{'id':'w','site':'west','status':'passing'}]}");
+        assertTrue(run(0, line).contains("at this site, and fails over to west"), output::toString);
+    }
+
     @Test
     void undoNamesWhatStaysDrainedAtOtherAgents() {
         responses.put("POST /v1/agent/drain", "{'services':[{'service':'web','id':'a','status':'passing'}]}");
