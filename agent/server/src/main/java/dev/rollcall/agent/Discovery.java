@@ -202,7 +202,12 @@ final class Discovery {
         var names = dns.serve(table, catalog.names(nodes), gate.readableByDns(vertx));
         String roleName = config.identity().role().name().toLowerCase(Locale.ROOT);
         AgentView view = new AgentView(
-                info.name(), roleName, role::upstream, role::holdsStore, all -> xds == null ? null : xds.describe(all));
+                info.name(),
+                roleName,
+                role::upstream,
+                role::holdsStore,
+                all -> xds == null ? null : xds.describe(all),
+                consulKeys::warnOfRestart);
         DiscoveryRoutes lists = new DiscoveryRoutes(
                 registry, registrar, catalog, names, view, DiscoveryRoutes.Limits.of(maxWaiting), gate);
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader(), gate);

@@ -51,5 +51,7 @@ final class HandoverCommand extends RemoteCommand implements Runnable {
                 : "stop and start " + agent + " before " + Times.local(result.text("until"))
                         + ": its instances stay listed until then";
         printResult(result.source(), PlainText.escape(text));
+        out().flush();
+        result.texts("warnings").forEach(this::report);
     }
 }

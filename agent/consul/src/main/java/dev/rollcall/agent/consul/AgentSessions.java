@@ -2,7 +2,9 @@ package dev.rollcall.agent.consul;
 
 import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.consul.RefusedOperation.Kind;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.common.store.LeaseKeeper;
@@ -11,6 +13,8 @@ import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.KeyValue;
+import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.RangeResponse;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -25,10 +29,13 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,6 +57,12 @@ public final class AgentSessions {
     private static final int REVIEWS_PER_POLL = 10;
     /** Reviews in which a restarted agent can register the checks of its sessions again. */
     private static final int GRACE_REVIEWS = 20;
+
+    /** Limits of the test whether the sessions outlast a restart. A stop waits for it. */
+    private static final int MAX_TESTED = 100;
+
+    private static final long TEST_MS = 2_000;
+    private static final int MAX_NAMED = 5;
 
     private final Vertx vertx;
     private final ContextLoop loop;
@@ -194,8 +207,69 @@ public final class AgentSessions {
         }
     }
 
+    /**
+     * Logs and returns a warning if a restart would end sessions, because only the credentials of their creators may renew them.
+     * Never fails.
+     */
+    public Future<List<String>> warnOfRestart() {
+        List<Session> renewed = sessions.values().stream()
+                .filter(tracked -> isRenewed(tracked.session) && !tracked.hasFailed())
+                .map(tracked -> tracked.session)
+                .toList();
+        if (renewed.isEmpty()) {
+            return Future.succeededFuture(List.of());
+        }
+        // The next run lists all sessions to find its own.
+        RangeRequest list =
+                KeyRange.prefix(StoreKeys.SESSIONS).request().setCountOnly(true).build();
+        return isDenied(client -> client.call(EtcdMethod.RANGE, list, RangeResponse.parser()))
+                .compose(denied -> denied ? Future.succeededFuture(renewed) : notRenewable(renewed))
+                .timeout(TEST_MS, TimeUnit.MILLISECONDS)
+                .otherwise(List.of())
+                .map(AgentSessions::warnOfEnd);
+    }
+
+    /** Tests one session at a time, because a refusal ends the stream of renewals. */
+    private Future<List<Session>> notRenewable(List<Session> all) {
+        List<Session> refused = new ArrayList<>();
+        Future<?> tested = Future.succeededFuture();
+        for (Session session : all.subList(0, Math.min(all.size(), MAX_TESTED))) {
+            tested = tested.compose(previous ->
+                    isDenied(client -> Sessions.renew(client, session)).map(denied -> denied && refused.add(session)));
+        }
+        return tested.map(done -> refused.size() == MAX_TESTED ? all : refused);
+    }
+
+    /** Whether the store refuses an operation to all users of this agent. Fails if it does not tell. */
+    private <T> Future<Boolean> isDenied(Function<EtcdClient, Future<T>> operation) {
+        return SessionUsers.asAny(users.own, operation)
+                .map(false)
+                .recover(cause ->
+                        SessionUsers.isDenied(cause) ? Future.succeededFuture(true) : Future.failedFuture(cause));
+    }
+
+    private static List<String> warnOfEnd(List<Session> ending) {
+        if (ending.isEmpty()) {
+            return List.of();
+        }
+        String ids = ending.stream()
+                .limit(MAX_NAMED)
+                .map(session -> Json.encode(session.id()))
+                .collect(Collectors.joining(", "));
+        String more = ending.size() > MAX_NAMED ? " and " + (ending.size() - MAX_NAMED) + " more" : "";
+        String warning = "a restart ends these Consul sessions and releases their locks, because no user of this agent"
+                + " may renew them: " + ids + more
+                + "; permit its --agent-user to read and write consul/ before it starts again";
+        LOG.warn("handover: {}", warning);
+        return List.of(warning);
+    }
+
     /** Gives the sessions that this agent renews the time of a handover. The next run gives them their usual TTL again. Never fails. */
     public Future<Void> handOver(Duration time) {
+        return time.isZero() ? Future.succeededFuture() : warnOfRestart().compose(warned -> extend(time));
+    }
+
+    private Future<Void> extend(Duration time) {
         if (time.toSeconds() <= Sessions.AGENT_TTL_SECONDS) {
             return Future.succeededFuture();
         }

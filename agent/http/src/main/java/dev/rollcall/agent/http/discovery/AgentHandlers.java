@@ -20,6 +20,7 @@ import dev.rollcall.registry.local.DrainCancelledException;
 import dev.rollcall.registry.local.Handover;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.table.EndpointTable;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -114,8 +115,14 @@ record AgentHandlers(
                 .requireAgent()
                 .compose(owner -> body.flag("undo")
                         ? handover.cancel().map(named)
-                        : handover.announce(time).map(until -> named.put("until", until.toString())))
+                        : handover.announce(time).compose(until -> withWarnings(named.put("until", until.toString()))))
                 .onComplete(result -> DiscoveryRoutes.json(context, result), context::fail);
+    }
+
+    private Future<JsonObject> withWarnings(JsonObject announced) {
+        return agent.handoverWarnings()
+                .get()
+                .map(lines -> lines.isEmpty() ? announced : announced.put("warnings", lines));
     }
 
     private static void sendError(RoutingContext context, Throwable cause) {

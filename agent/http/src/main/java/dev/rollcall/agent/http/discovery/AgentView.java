@@ -1,6 +1,8 @@
 package dev.rollcall.agent.http.discovery;
 
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -11,10 +13,22 @@ import org.jspecify.annotations.Nullable;
  *
  * @param upstream returns the member that a client agent is connected to, as {@code host:port}; null if there is none
  * @param xds returns the state of xDS, with details if the reader may see all services; null before the first xDS call
+ * @param handoverWarnings returns what a restart would end in spite of a handover; never fails
  */
 public record AgentView(
         String id,
         String role,
         Supplier<@Nullable String> upstream,
         BooleanSupplier holdsStore,
-        Function<Boolean, @Nullable JsonObject> xds) {}
+        Function<Boolean, @Nullable JsonObject> xds,
+        Supplier<Future<List<String>>> handoverWarnings) {
+    /** An agent whose handover keeps everything. */
+    public AgentView(
+            String id,
+            String role,
+            Supplier<@Nullable String> upstream,
+            BooleanSupplier holdsStore,
+            Function<Boolean, @Nullable JsonObject> xds) {
+        this(id, role, upstream, holdsStore, xds, () -> Future.succeededFuture(List.of()));
+    }
+}

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.process.consul;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.process.AgentMonitor;
@@ -51,6 +52,58 @@ class SessionHandoverIT {
             assertEquals("value", send(voter, "GET /v1/kv/handed?raw"));
             send(voter, "PUT /v1/session/destroy/" + id);
             assertEquals("", send(voter, "GET /v1/kv/handed"));
+        }
+    }
+
+    @Test
+    void warnsOfSessionsThatTheNextRunMayNotRenew(@TempDir Path directory) {
+        try (AgentProcess secured = AgentProcess.singleVoter("n1", directory).withArguments("--bcrypt-cost=4")) {
+            secured.start();
+            int store = secured.clientPort();
+            new AgentMonitor(store).awaitReady();
+            String atStore = "--endpoints=127.0.0.1:" + store;
+            String passwords = "--directory=" + directory.resolve("auth");
+            callers.ok(store, "auth", "init", passwords, atStore);
+            callers.ok(store, "auth", "grant-service", "web", passwords, atStore);
+            String token = callers.ok(store, "token", "create", "root", passwords, atStore);
+            int port = TestCluster.ports(1).get(0);
+            try (AgentProcess agent = new AgentProcess(
+                    "c1",
+                    directory,
+                    List.of(
+                            "--name=holder",
+                            "--join=127.0.0.1:" + store,
+                            "--agent-user=web",
+                            "--agent-password-file=" + directory.resolve("auth/web.password"),
+                            "--data-dir=" + directory.resolve("data"),
+                            "--listen-client-urls=http://127.0.0.1:" + port))) {
+                agent.start();
+                new AgentMonitor(port).awaitReady();
+                Who root = Who.withToken(token);
+                Who local = new Who("127.0.0.1", "agent", token);
+                String[] handover = {"handover", "--endpoints=127.0.0.1:" + port};
+                callers.send(local, port, "PUT /v1/session/create {\"TTL\":\"60s\"}");
+                assertFalse(callers.ok(port, handover).contains("session"));
+
+                String id = new JsonObject(callers.send(local, port, "PUT /v1/session/create")
+                                .body())
+                        .getString("ID");
+                for (String text : List.of(callers.ok(port, handover), agent.log())) {
+                    assertTrue(text.contains(id) && text.contains("write consul/"), text);
+                }
+                String grant = "{'name':'%s','perm':{'permType':'%s'," + Callers.range("consul/") + "}}";
+                callers.etcd(root, store, "auth/role/add", "{'name':'locks'}");
+                callers.etcd(root, store, "auth/user/grant", "{'user':'web','role':'locks'}");
+                callers.etcd(root, store, "auth/role/grant", grant.formatted("locks", "READ"));
+                assertTrue(callers.ok(port, handover).contains(id));
+                callers.etcd(root, store, "auth/role/grant", grant.formatted("locks", "READWRITE"));
+                assertFalse(callers.ok(port, handover).contains("session"));
+
+                callers.etcd(root, store, "auth/role/delete", "{'role':'locks'}");
+                int logged = agent.log().length();
+                assertEquals(0, agent.terminate());
+                assertTrue(agent.log().substring(logged).contains("write consul/"), agent::log);
+            }
         }
     }
 

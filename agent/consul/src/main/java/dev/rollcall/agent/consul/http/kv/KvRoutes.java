@@ -142,6 +142,11 @@ public final class KvRoutes {
         agentSessions.close();
     }
 
+    /** See {@link AgentSessions#warnOfRestart}. */
+    public Future<List<String>> warnOfRestart() {
+        return agentSessions.warnOfRestart();
+    }
+
     /** See {@link AgentSessions#handOver}. */
     public Future<Void> handOver(Duration time) {
         return agentSessions.handOver(time);
