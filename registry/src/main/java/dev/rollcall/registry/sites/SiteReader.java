@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads another site into a table. The table limits what the site can make this one hold, and treats a mass loss or a restore
@@ -36,6 +37,9 @@ final class SiteReader {
     /** A cluster can get its name at any time. */
     private static final long REREAD_MS = 5_000;
 
+    /** A datacenter changes only with a restart, and each request opens a connection. */
+    private static final long DATACENTER_MS = 60_000;
+
     private final SiteImporters shared;
     private final EventLoopExecutor loop;
     private final String site;
@@ -53,6 +57,11 @@ final class SiteReader {
 
     private long readMs;
     private Future<?> reading = Future.succeededFuture();
+
+    /** As the site has last told it; empty if it has none, and null before the first response. */
+    private @Nullable String datacenter;
+
+    private long nextDatacenterMs = Long.MIN_VALUE;
 
     private sealed interface State {}
 
@@ -135,6 +144,7 @@ final class SiteReader {
     /** Notices that another cluster has taken the addresses of the link, or that the site is back. */
     void verify() {
         if (state instanceof Listed listed) {
+            askDatacenter(listed.table());
             if (knowsDirectory(listed.table())) {
                 mismatch(listed.table()).ifPresent(problem -> state = new Foreign(listed.table(), problem));
             }
@@ -151,6 +161,36 @@ final class SiteReader {
                 var unused = readDirectory(foreign.table());
             }
         }
+    }
+
+    /** A cluster without a name has only the flag of its agents, which is in no key that a link may read. */
+    private void askDatacenter(EndpointTable table) {
+        if (link.forced() || !directory(table).name().isEmpty()) {
+            datacenter = "";
+        } else if (loop.monotonicMs() >= nextDatacenterMs) {
+            nextDatacenterMs = loop.monotonicMs() + DATACENTER_MS;
+            connection
+                    .result()
+                    .datacenter()
+                    .get()
+                    .onComplete(asked -> loop.run(() -> datacenter =
+                            asked.succeeded() ? asked.result() : Objects.requireNonNullElse(datacenter, "")));
+        }
+    }
+
+    /** Whether {@link #otherDatacenter} has been asked for at least once. */
+    boolean knowsDatacenter() {
+        return datacenter != null;
+    }
+
+    /** Returns the datacenter of a cluster without a name if it contradicts the link; otherwise an empty text. */
+    String otherDatacenter() {
+        String told = Objects.requireNonNullElse(datacenter, "");
+        return SiteDirectory.isName(told) && !told.equals(site) && !told.equals(SiteDirectory.DEFAULT_NAME) ? told : "";
+    }
+
+    private SiteDirectory directory(EndpointTable table) {
+        return link.services().isEmpty() ? table.directory() : lastRead;
     }
 
     private boolean knowsDirectory(EndpointTable table) {
@@ -222,7 +262,7 @@ final class SiteReader {
     }
 
     private Optional<LinkProblem> mismatch(EndpointTable table) {
-        SiteDirectory other = link.services().isEmpty() ? table.directory() : lastRead;
+        SiteDirectory other = directory(table);
         if (other.links().containsKey(site)) {
             return misconfigured(
                     "the cluster at " + link + " has a link to " + site + ", so it is not that site: correct --join");

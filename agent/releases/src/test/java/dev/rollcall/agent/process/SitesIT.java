@@ -161,6 +161,30 @@ class SitesIT {
                 get(200, Who.LOCAL, "/resolve?name=web.service.west.rollcall").contains("\"Status\":3"));
     }
 
+    @Test
+    void warnsOfASiteWhoseVotersHaveAnotherDatacenter() {
+        plain.ok(voter, words("certs init --directory=DIR/certs --hosts=127.0.0.1," + Callers.REMOTE));
+        String peers = "--initial-cluster=w1=https://127.0.0.1:" + ports.get(4);
+        agent("w1", "--datacenter=west --certs-dir=DIR/certs " + peers + " " + secure.listenUrls(west))
+                .start();
+        AgentProcess own =
+                agent("e1", "--initial-cluster=e1=http://127.0.0.1:" + ports.get(1) + " " + plain.listenUrls(voter));
+        own.start();
+        plain.awaitStatus(200, Who.LOCAL, voter, "GET /readyz");
+        secure.awaitStatus(200, Who.LOCAL, west, "GET /readyz");
+        String join = " --join=" + secure.url(Callers.REMOTE, west)
+                + " --join-cacert=DIR/certs/ca.crt --join-cert=DIR/certs/agent.crt --join-key=DIR/certs/agent.key";
+
+        String added = plain.ok(voter, words("site add north" + join));
+        assertTrue(added.contains("the link to north is up"), added);
+        String listed = plain.ok(voter, "site", "list");
+        for (String text : List.of(added, listed, plain.run(voter, "doctor").output(), own.log())) {
+            assertTrue(text.contains("--datacenter west"), text);
+        }
+        plain.ok(voter, words("site remove north"));
+        assertEquals("the link to west is up", plain.ok(voter, words("site add west" + join)));
+    }
+
     private void addWest() throws Exception {
         String add = "site add west --join=" + secure.url(Callers.REMOTE, west)
                 + " --join-cacert=DIR/certs/ca.crt --join-cert=DIR/certs/agent.crt --join-key=DIR/certs/agent.key";

@@ -13,6 +13,10 @@ public final class LinkProblems {
         if (!link.text("problem").isEmpty()) {
             problems.add(link.text("problem"));
         }
+        if (!link.text("datacenter").isEmpty()) {
+            problems.add("the cluster at " + String.join(",", link.texts("join")) + " has --datacenter "
+                    + link.text("datacenter") + ": use that name for the link, or correct --join");
+        }
         if (link.longNumber("omitted") > 0) {
             problems.add("about " + link.longNumber("omitted") + " instances are left out at the limit of "
                     + link.longNumber("limitBytes")
