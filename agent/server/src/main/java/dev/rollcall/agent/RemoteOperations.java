@@ -27,6 +27,7 @@ import dev.rollcall.registry.external.ExternalChecker;
 import dev.rollcall.registry.external.ExternalNodes;
 import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.history.ActiveFailovers;
+import dev.rollcall.registry.history.Deletions;
 import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.imports.AbandonedImports;
 import dev.rollcall.registry.local.InstanceRequests;
@@ -60,6 +61,7 @@ final class RemoteOperations {
     private final LocalNode node;
     private final Presence presence;
     private final SiteImporters sites;
+    private final Deletions deletions;
     private final Registrar registrar;
     private final InstanceRoutes instanceRoutes;
     private final AgentListRoutes agentRoutes;
@@ -106,6 +108,9 @@ final class RemoteOperations {
         history.whileRecorder(elected -> imports.start(), imports::stop);
         ActiveFailovers failovers = new ActiveFailovers(new TimedStore(loop, stores.own()), table);
         history.whileRecorder(failovers::start, failovers::stop);
+        this.deletions = new Deletions(
+                new TimedStore(loop, stores.own()), () -> role.holdsStore() || history.isRecorder(), history::offer);
+        history.whileRecorder(elected -> deletions.start(), () -> {});
         this.sites = importers(loop, stores.own(), table);
         AgentConfig.Credentials user = config.auth().agent();
         String zone = config.discovery().zone();
@@ -207,7 +212,7 @@ final class RemoteOperations {
         };
         node.onChange(nodeChanged);
         nodeChanged.run();
-        history.firstInstance().onSuccess(found -> presence.start());
+        history.firstInstance().onSuccess(found -> presence.start()).onSuccess(found -> deletions.start());
         if (config.identity().role() != ConfiguredRole.VOTER) {
             table.ready().onSuccess(ready -> {
                 if (!role.holdsStore()) {
@@ -218,6 +223,7 @@ final class RemoteOperations {
     }
 
     Future<Void> stop() {
+        deletions.stop();
         return Future.join(presence.stop(), sites.stop()).mapEmpty();
     }
 }

@@ -17,6 +17,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -159,6 +160,12 @@ public final class History {
     /** Adds work that the recorder does beside the history. Must precede {@link #start}. */
     public void whileRecorder(Consumer<KeyValue.Compare> start, Runnable stop) {
         election.addDuty(start, stop);
+    }
+
+    /** Records an event that all voters have seen, if this agent is the recorder, or becomes it within a minute. */
+    @API(status = API.Status.INTERNAL)
+    public void offer(InstanceChange event) {
+        loop.run(() -> recorder.offer(event));
     }
 
     /** Holds the election without instances too, if the recorder has other work. Must precede {@link #start}. */

@@ -6,6 +6,8 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import io.vertx.core.Future;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -15,11 +17,16 @@ import org.slf4j.LoggerFactory;
 final class Recorder {
     private static final Logger LOG = LoggerFactory.getLogger(Recorder.class);
     private static final long STABLE_SESSION_MS = 10_000;
+    private static final long OFFER_MS = 60_000;
+    private static final int MAX_OFFERS = 500;
 
     private final EventLoopExecutor loop;
     private final TimedStore store;
     private final Limits limits;
     private final Backoff backoff;
+    /** The offered events that this agent has not written. */
+    private final Set<InstanceChange> offers = new LinkedHashSet<>();
+
     private volatile @Nullable RecordingSession session;
     private long generation;
     private long openedNanos;
@@ -66,6 +73,21 @@ final class Recorder {
         return (open == null ? Future.<Void>succeededFuture() : open.finish()).onComplete(ignored -> stop());
     }
 
+    /** Keeps an event for the next session too, because the current one may have lost its position. */
+    void offer(InstanceChange event) {
+        if (offers.size() < MAX_OFFERS && offers.add(event)) {
+            loop.after(OFFER_MS, () -> offers.remove(event));
+            add(event);
+        }
+    }
+
+    private void add(InstanceChange offered) {
+        RecordingSession open = session;
+        if (open != null) {
+            open.add(offered, () -> offers.remove(offered));
+        }
+    }
+
     int pending() {
         RecordingSession open = session;
         return open == null ? 0 : open.pending();
@@ -85,6 +107,10 @@ final class Recorder {
             session = opened;
             openedNanos = loop.nanoTime();
             opened.open();
+            // A recorder that has passed their revision had the same offers.
+            offers.removeIf(
+                    event -> event.revision() <= result.result().position().revision());
+            offers.forEach(this::add);
         });
     }
 

@@ -20,6 +20,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -95,12 +96,14 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
 
         private final long timeMs;
         private final boolean late;
-        /** Position after this change, without the sequence. */
-        private Position after;
+        /** Position after this change, without the sequence; null if the change does not move it. */
+        private @Nullable Position after;
+
+        private Runnable onWritten = () -> {};
         /** False while the store is asked for the records, or whether the lease of a deleted record exists. */
         private boolean complete = true;
 
-        private Pending(@Nullable InstanceChange change, long timeMs, boolean late, Position after) {
+        private Pending(@Nullable InstanceChange change, long timeMs, boolean late, @Nullable Position after) {
             this.change = change;
             this.timeMs = timeMs;
             this.late = late;
@@ -146,6 +149,11 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
                 loop, StoreSource.ofPrefix(store.untimed(), Position.WATCHED), this, loaded.revision());
         mirror.start();
         checkTimer = loop.after(limits.checkMs(), this::check);
+    }
+
+    /** Records an event that does not follow from the watched keys. */
+    void add(InstanceChange event, Runnable onWritten) {
+        enqueue(event, Long.MAX_VALUE, null).onWritten = onWritten;
     }
 
     /** Returns the number of unwritten changes. */
@@ -246,7 +254,7 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
                 && number <= loaded.position().partial();
     }
 
-    private Pending enqueue(@Nullable InstanceChange change, long revision, Position after) {
+    private Pending enqueue(@Nullable InstanceChange change, long revision, @Nullable Position after) {
         long nowMs = loop.currentTimeMillis();
         boolean late = revision <= loaded.currentRevision() && nowMs - upToDateMs > LATE_MS;
         Pending pending = new Pending(change, nowMs, late, after);
@@ -329,17 +337,19 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
         }
         Batch batch = new Batch(frequent, position.sequence());
         Position after = position;
+        List<Pending> taken = new ArrayList<>();
         while (!batch.isFull() && !queue.isEmpty() && queue.getFirst().complete) {
             Pending pending = queue.removeFirst();
             if (pending.change != null) {
                 batch.add(pending.change, pending.timeMs, pending.late);
             }
-            after = pending.after;
+            after = Objects.requireNonNullElse(pending.after, after);
+            taken.add(pending);
         }
-        write(batch.writes(loaded.retention()), after.withSequence(batch.nextSequence()));
+        write(batch.writes(loaded.retention()), after.withSequence(batch.nextSequence()), taken);
     }
 
-    private void write(List<Op> events, Position after) {
+    private void write(List<Op> events, Position after, List<Pending> taken) {
         List<Op> writes = new ArrayList<>(events);
         List<Block> expired = loaded.retention().removeExpired(loop.currentTimeMillis(), MAX_DELETES);
         for (Block block : expired) {
@@ -361,6 +371,7 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
             } else if (!result.result().succeeded()) {
                 end("another agent has written the history");
             } else {
+                taken.forEach(pending -> pending.onWritten.run());
                 written(after, result.result().revision());
             }
         });
@@ -409,7 +420,7 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
         } else if (stalled) {
             end("the watch has not delivered revision " + positionRevision);
         } else if (result.revision() > positionRevision || position.revision() < positionRevision - 1) {
-            write(List.of(), new Position(watchedRevision, 0, position.sequence(), instances.size()));
+            write(List.of(), new Position(watchedRevision, 0, position.sequence(), instances.size()), List.of());
         }
     }
 }

@@ -75,8 +75,45 @@ class OperatorCommandsIT {
             assertPrints("instances db", "db-1 +127.0.0.1:5432 .* yes +100%");
             new AgentMonitor(clientPort).get("/v1/services/db");
             Await.until("c1 uses db", () -> output("consumers db").contains("\nc1 "));
+            assertPrints("drain db/db-1", "rollcall: db has no healthy instance left.*");
+            assertFalse(output("drain db/db-1 --undo").contains("no healthy instance"));
+            assertPrints("drain --endpoints 127.0.0.1:" + clientPort, "rollcall: web has no healthy instance left.*");
             assertPrints("deregister db", "db/db-1 is deregistered");
         }
+    }
+
+    @Test
+    void logAndHistoryNameWhatAClientOfTheStoreHasDeleted(@TempDir Path directory) {
+        try (AgentProcess voter = AgentProcess.singleVoter("n1", directory)) {
+            voter.start();
+            endpoint = "127.0.0.1:" + voter.clientPort();
+            new AgentMonitor(voter.clientPort()).awaitReady();
+            for (String service : List.of("db", "mail", "old")) {
+                output("register " + service + " --address 127.0.0.1 --port 5432 --tag v2 --id one");
+            }
+            output("site name east");
+            output("failover --default --to west --force");
+            output("failover mail --to west --force");
+            output("split db v2=10");
+            output("split old v2=20");
+            Await.until("the history is recorded", () -> output("history old").contains("v2=20"));
+            output("split old --reset");
+            output("deregister old");
+
+            output("kv del rollcall/external/mail/one");
+            Await.until("the log has the key", () -> voter.log().contains("mail/one (127.0.0.1:5432)"));
+            output("kv del rollcall/ --prefix");
+            for (String deleted : List.of("split v2=10", "failover --to west", "127.0.0.1:5432", "east")) {
+                Await.until("the log has " + deleted, () -> namesDeletion(voter.log(), deleted));
+                Await.until("the history has " + deleted, () -> namesDeletion(output("history"), deleted));
+            }
+            assertTrue(namesDeletion(output("history db"), "split v2=10"));
+            assertFalse(namesDeletion(voter.log(), "old/one") || namesDeletion(voter.log(), "old ("), voter::log);
+        }
+    }
+
+    private static boolean namesDeletion(String text, String record) {
+        return text.lines().anyMatch(line -> line.contains("deleted from the store") && line.contains(record));
     }
 
     private void assertPrints(String command, String linePattern) {
