@@ -272,7 +272,9 @@ class CommandsTest {
                 "{\"services\":[{\"service\":\"orders\",\"id\":\"o-1\",\"status\":\"draining\",\"state\":\"registered\"}]}";
         responses.put("POST /v1/agent/drain?wait=true", drained);
         responses.put("POST /v1/agent/drain", drained);
+        responses.put("GET /v1/services/orders?all=true", "{\"instances\":[]}");
         assertEquals(0, query("drain", "--wait", "orders"));
+        assertEquals("rollcall: orders has no healthy instance left: see rollcall instances orders\n", stderr());
         assertEquals("""
                 SERVICE  ID   STATUS    STATE
                 orders   o-1  draining  registered
@@ -281,6 +283,7 @@ class CommandsTest {
         assertEquals(
                 List.of(
                         "POST /v1/agent/drain?wait=true {\"service\":\"orders\"}",
+                        "GET /v1/services/orders?all=true",
                         "POST /v1/agent/drain {\"undo\":true}"),
                 requests);
         assertEquals(2, run("drain", "--endpoints", "a:1,b:1"));
