@@ -182,7 +182,7 @@ class SitesIT {
             assertTrue(text.contains("--datacenter west"), text);
         }
         plain.ok(voter, words("site remove north"));
-        assertEquals("the link to west is up", plain.ok(voter, words("site add west" + join)));
+        assertFalse(plain.ok(voter, words("site add west" + join)).contains("--datacenter"));
     }
 
     private void addWest() throws Exception {

@@ -79,13 +79,12 @@ class SessionHandoverIT {
                             "--listen-client-urls=http://127.0.0.1:" + port))) {
                 agent.start();
                 new AgentMonitor(port).awaitReady();
-                Who root = Who.withToken(token);
-                Who local = new Who("127.0.0.1", "agent", token);
+                Who root = new Who("127.0.0.1", "agent", token);
                 String[] handover = {"handover", "--endpoints=127.0.0.1:" + port};
-                callers.send(local, port, "PUT /v1/session/create {\"TTL\":\"60s\"}");
+                callers.send(root, port, "PUT /v1/session/create {\"TTL\":\"60s\"}");
                 assertFalse(callers.ok(port, handover).contains("session"));
 
-                String id = new JsonObject(callers.send(local, port, "PUT /v1/session/create")
+                String id = new JsonObject(callers.send(root, port, "PUT /v1/session/create")
                                 .body())
                         .getString("ID");
                 for (String text : List.of(callers.ok(port, handover), agent.log())) {
