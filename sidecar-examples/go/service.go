@@ -28,8 +28,9 @@ type endpoint struct {
 }
 
 var (
-	agent     = "127.0.0.1:2379"
-	direct    = &http.Transport{} // without the proxy of the environment
+	agent = "127.0.0.1:2379"
+	// It ignores the proxy of the environment. With idle connections, it would repeat a failed GET on each of them.
+	direct    = &http.Transport{DisableKeepAlives: true}
 	endpoints atomic.Pointer[[]endpoint]
 )
 

@@ -1,4 +1,4 @@
-// node service.mjs NAME PORT [TARGET]: registers as NAME, forwards GET requests to TARGET, and drains on SIGTERM.
+// node service.mjs NAME PORT [TARGET]: registers as NAME, forwards requests to TARGET, and drains on SIGTERM.
 import { once } from "node:events";
 import http from "node:http";
 import { createInterface } from "node:readline";
@@ -77,15 +77,27 @@ function pick() {
   return endpoints.find((each) => (rest -= each.weight) < 0);
 }
 
+/**
+ * Returns the headers of a message, without those of its connection.
+ * @param {http.IncomingMessage} message
+ * @param {string[]} dropped further ones to leave out
+ */
+function headersOf(message, ...dropped) {
+  return Object.fromEntries(Object.entries(message.headers).filter(([key]) => !["connection", "keep-alive", "upgrade", ...dropped].includes(key)));
+}
+
 /** @type {http.RequestListener} */
 function forward(request, response) {
   const chosen = pick();
   if (!chosen) return void response.writeHead(502).end("no endpoints");
   // An agent trusts requests from its own host unless they are marked as forwarded.
-  http
-    .get({ host: chosen.address, port: chosen.port, path: request.url, headers: { via: "1.1 example" } })
-    .on("response", (body) => pipeline(body, response.writeHead(body.statusCode ?? 502), () => {}))
+  const headers = { ...headersOf(request, "expect"), via: "1.1 example" };
+  const forwarded = http
+    .request({ host: chosen.address, port: chosen.port, method: request.method, path: request.url, headers })
+    .on("response", (body) => pipeline(body, response.writeHead(body.statusCode ?? 502, headersOf(body, "transfer-encoding")), () => {}))
     .on("error", (error) => (response.headersSent ? response.destroy() : response.writeHead(502).end(error.message)));
+  request.pipe(forwarded);
+  response.on("close", () => response.writableFinished || forwarded.destroy());
 }
 
 const [name, port, target] = process.argv.slice(2);

@@ -1,4 +1,4 @@
-"""service.py NAME PORT [TARGET]: registers as NAME, forwards GET requests to TARGET, and drains on SIGTERM."""
+"""service.py NAME PORT [TARGET]: registers as NAME, forwards requests to TARGET, and drains on SIGTERM."""
 
 import contextlib
 import http.client
@@ -15,6 +15,7 @@ from urllib.parse import quote
 
 AGENT = os.environ.get("AGENT", "127.0.0.1:2379").removeprefix("http://")
 FAILURES = (OSError, http.client.HTTPException, ValueError)
+OF_CONNECTION = {"connection", "keep-alive", "upgrade", "expect", "transfer-encoding"}
 
 
 def call(method: str, path: str, body: object = None) -> bool:
@@ -80,30 +81,39 @@ class Endpoints:
                     self.loaded.set()
 
 
+def forward(endpoints: Endpoints, request: http.server.BaseHTTPRequestHandler, body: bytes) -> tuple[int, list[tuple[str, str]], bytes]:
+    """Returns the status, the headers and the body of an instance's response."""
+    headers = {key: value for key, value in request.headers.items() if key.lower() not in OF_CONNECTION}
+    try:
+        with contextlib.closing(http.client.HTTPConnection(*endpoints.pick(), timeout=30)) as instance:
+            # An agent trusts requests from its own host unless they are marked as forwarded.
+            instance.request(request.command, request.path, body or None, headers | {"Via": "1.1 example"})
+            response = instance.getresponse()
+            return response.status, [each for each in response.getheaders() if each[0].lower() not in OF_CONNECTION], response.read()
+    except FAILURES as error:
+        return 502, [], str(error).encode()
+
+
 def main(name: str, port: str, target: str = "") -> None:
     endpoints = Endpoints(target) if target else None
-
-    def respond(path: str) -> tuple[int, bytes]:
-        if not endpoints:
-            return 200, f"{name}-{port}".encode()
-        try:
-            with contextlib.closing(http.client.HTTPConnection(*endpoints.pick(), timeout=30)) as instance:
-                # An agent trusts requests from its own host unless they are marked as forwarded.
-                instance.request("GET", path, headers={"Via": "1.1 example"})
-                response = instance.getresponse()
-                return response.status, response.read()
-        except FAILURES as error:
-            return 502, str(error).encode()
 
     class Handler(http.server.BaseHTTPRequestHandler):
         timeout = 10
 
-        def do_GET(self) -> None:
-            status, body = respond(self.path)
-            self.send_response(status)
-            self.send_header("Content-Length", str(len(body)))
+        def respond(self) -> None:
+            if "Transfer-Encoding" in self.headers:
+                self.send_error(411)
+                return
+            sent = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            status, headers, body = forward(endpoints, self, sent) if endpoints else (200, [], f"{name}-{port}".encode())
+            self.send_response_only(status)
+            for header in headers or [("Content-Length", str(len(body)))]:
+                self.send_header(*header)
             self.end_headers()
-            self.wfile.write(body)
+            if self.command != "HEAD":
+                self.wfile.write(body)
+
+        do_GET = do_HEAD = do_POST = do_PUT = do_PATCH = do_DELETE = do_OPTIONS = respond
 
     if endpoints:
         endpoints.loaded.wait()
