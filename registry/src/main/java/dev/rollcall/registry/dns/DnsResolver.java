@@ -91,7 +91,7 @@ public final class DnsResolver {
     @API(status = API.Status.INTERNAL)
     public Future<@Nullable DnsAnswer> lookUp(String name, DnsRecordType type, boolean complete) {
         Lookup.Version version = lookup.version();
-        if (version == null) {
+        if (version == null && !zone.containsAddress(name)) {
             DnsAnswer unavailable = unavailable(name, type);
             return unavailable == null
                     ? Future.succeededFuture()
@@ -102,7 +102,7 @@ public final class DnsResolver {
         }
         int question = 31 * name.hashCode() + type.intValue();
         int rotation = rotations.getAndIncrement(Math.floorMod(complete ? question : ~question, ROTATION_SLOTS));
-        QueryData data = new QueryData(services, lookup.directory(), catalog, version.index());
+        QueryData data = new QueryData(services, lookup.directory(), catalog, version == null ? 0 : version.index());
         int ttl = lookup.isOutdated() ? Math.max(ttlSeconds, STALE_TTL_SECONDS) : ttlSeconds;
         return answer(new DnsZone.Question(data, name, type, ttl, rotation));
     }

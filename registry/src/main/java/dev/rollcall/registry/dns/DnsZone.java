@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Resolves the names of one domain, such as {@code rollcall.}, in the lists of a query. The result depends
  * only on these lists and the question; cached data only saves time.
  *
- * <p>Names resolve only to endpoints that may receive traffic. A name without such endpoints exists but has no records.
+ * <p>Names of services and instances resolve only to endpoints that may receive traffic. A name without such endpoints exists but has no records.
  * So does every name that has names below it (RFC 8020). Names in {@code service.<site>.<domain>} are those of that site.
  * A cluster that has never had a name or a link answers for any site itself.
  */
@@ -219,7 +219,27 @@ public final class DnsZone {
         if (found.isEmpty()) {
             return null;
         }
+        List<String> prefix = NodeNames.prefix(labels, kind);
+        if (prefix.size() > 1 && question.type().equals(DnsRecordType.TXT)) {
+            return instance(question.data(), prefix);
+        }
         return question.type().equals(DnsRecordType.SRV) ? noEndpoints : new EndpointGroup(found, serviceSuffix);
+    }
+
+    /** Returns the instance that the target of an SRV record names; no endpoint if it is gone. */
+    private EndpointGroup instance(QueryData data, List<String> prefix) {
+        boolean knownSite = data.enter(prefix.size() > 2 ? prefix.get(2) : "");
+        EndpointGroup group = knownSite ? group(data, List.of(prefix.get(0), prefix.get(1), SERVICE)) : null;
+        return group == null ? noEndpoints : group;
+    }
+
+    /** Whether a name of this domain contains its address, which therefore needs no list. */
+    boolean containsAddress(String name) {
+        if (!contains(name) || name.equals(domain)) {
+            return false;
+        }
+        List<String> labels = labels(name);
+        return NodeNames.isAddress(labels, NodeNames.kindAt(labels));
     }
 
     private List<DnsRecord> apexRecords(Question question) {

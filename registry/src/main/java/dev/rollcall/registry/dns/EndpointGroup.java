@@ -233,21 +233,34 @@ final class EndpointGroup {
     }
 
     private @Nullable DnsRecord service(Instance instance, int weight, int ttlSeconds) {
-        String name = instanceName(instance, serviceSuffix, service.isTag());
-        DnsRecord address = DnsRecord.address(name, ttlSeconds, instance.address());
-        if (address == null && !DnsRecord.isDomainName(instance.address())) {
+        byte[] ip = DnsRecord.addressBytes(instance.address());
+        if (ip == null && !DnsRecord.isDomainName(instance.address())) {
             return null;
         }
-        String target = address == null ? withFinalDot(instance.address()) : name;
+        String target = ip == null ? withFinalDot(instance.address()) : srvTarget(instance, ip);
         return DnsRecord.service(serviceSuffix, ttlSeconds, weight, instance.port(), target)
-                .withAddress(address);
+                .withAddress(DnsRecord.address(target, ttlSeconds, instance.address()));
+    }
+
+    /**
+     * Returns a name that contains the address, because clients still resolve a target after its instance has left the list.
+     * It also names the instance, because HAProxy gives each additional record to only one server with that target.
+     */
+    private String srvTarget(Instance instance, byte[] ip) {
+        String host = addressName(ip, serviceSuffix);
+        String name = NodeNames.prefixOf(instance) + host;
+        return service.isTag().test(instance.id()) || !DnsRecord.isDomainName(name) ? host : name;
+    }
+
+    private static String addressName(byte[] ip, String serviceSuffix) {
+        return NodeNames.ofAddress(ip) + serviceSuffix.substring(serviceSuffix.indexOf('.'));
     }
 
     /** Returns a name that leads to the instance: that of its address, if its id is also a tag. */
     static String instanceName(Instance instance, String serviceSuffix, Predicate<String> isTag) {
         byte[] ip = isTag.test(instance.id()) ? DnsRecord.addressBytes(instance.address()) : null;
         if (ip != null) {
-            return NodeNames.ofAddress(ip) + serviceSuffix.substring(serviceSuffix.indexOf('.'));
+            return addressName(ip, serviceSuffix);
         }
         String suffix = instance.site().isEmpty()
                 ? serviceSuffix

@@ -63,7 +63,7 @@ class DnsBalanceTest {
         add("fd00::3", "c", 200);
         assertEquals(List.of("10.0.0.1"), records(IN_A, "web", A));
         assertEquals(List.of("10.0.0.1"), records(IN_A, "blue.web", A));
-        assertEquals(List.of("0 100 80 i0.web.service.rollcall."), records(IN_A, "web", SRV));
+        assertEquals(List.of("0 100 80 i0.web.0a000001.addr.rollcall."), records(IN_A, "web", SRV));
         assertEquals(List.of("fd00::3"), records(IN_A, "web", AAAA));
         assertEquals(List.of("10.0.0.2"), records(IN_A, "b.zone.web", A));
         assertEquals(List.of("10.0.0.2"), records(IN_A, "i1.web", A));

@@ -14,6 +14,7 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.EndpointTable;
 import io.netty.handler.codec.dns.DnsRecordType;
@@ -24,11 +25,14 @@ import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class DnsZoneTest {
@@ -61,12 +65,12 @@ class DnsZoneTest {
     @Test
     void resolvesServiceToEndpoints() {
         DnsAnswer srv = resolve("orders", DnsRecordType.SRV);
+        String second = "o2.orders.fd000000000000000000000000000002.addr.rollcall.";
         assertEquals("orders.service.rollcall.", srv.name());
-        assertEquals(
-                List.of("0 100 8080 o1.orders.service.rollcall.", "0 100 8080 o2.orders.service.rollcall."), data(srv));
+        assertEquals(List.of("0 100 8080 o1.orders.0a000001.addr.rollcall.", "0 100 8080 " + second), data(srv));
         DnsRecord address = srv.answers().get(1).address();
         assertNotNull(address);
-        assertEquals("o2.orders.service.rollcall.", address.name());
+        assertEquals(second, address.name());
         assertEquals("fd00::2", address.data());
         assertEquals(List.of("10.0.0.1"), data(resolve("orders", DnsRecordType.A)));
         assertEquals(List.of("fd00::2"), data(resolve("orders", DnsRecordType.AAAA)));
@@ -93,6 +97,62 @@ class DnsZoneTest {
                 List.of(), data(resolve("o3.orders.service.rollcall.", DnsRecordType.A)), "it exists but is critical");
         assertEquals(List.of("10.0.0.1"), data(resolve("O1.orders", DnsRecordType.A)));
         assertEquals(List.of(), data(resolve("o1.orders", DnsRecordType.AAAA)));
+    }
+
+    /** Caddy resolves a target for each connection, and reads the SRV records only from time to time. */
+    @ParameterizedTest
+    @CsvSource({"10.0.0.8,A,", "fd00::8,AAAA,", "::ffff:10.0.0.8,AAAA,", "10.0.0.8,A,west"})
+    void srvTargetResolvesForLongerThanItIsListed(String address, String type, @Nullable String site) {
+        Instance local = Records.instance("api", "a1", address, Status.PASSING);
+        DnsRecord srv = new EndpointGroup(
+                        List.of(site == null ? local : SiteCopy.decode(site, "", local)), "service.rollcall.")
+                .records(DnsRecordType.SRV, 0, 0)
+                .records()
+                .get(0);
+        String target = srv.data().split(" ", -1)[3];
+        List<String> expected = List.of(Objects.requireNonNull(srv.address()).data());
+        DnsRecordType asked = DnsRecordType.valueOf(type);
+        for (Status status : List.of(Status.PASSING, Status.DRAINING, Status.CRITICAL)) {
+            put(local.withStatus(status));
+            awaitTable();
+            assertEquals(expected, data(resolve(target, asked)), status.text());
+        }
+        DnsResolver withoutLists = new DnsResolver(zone, new EndpointTable(vertx, store), 0);
+        assertEquals(expected, data(withoutLists.resolveShort(target, asked)));
+        EndpointTable empty = new EndpointTable(vertx, new InMemoryKeyValue(vertx));
+        empty.start();
+        Await.value(empty.ready());
+        DnsResolver withoutInstance = new DnsResolver(zone, empty, 0);
+        assertEquals(expected, data(withoutInstance.resolveShort(target, asked)));
+        for (String above = target; !above.isEmpty(); above = above.substring(above.indexOf('.') + 1)) {
+            assertEquals(
+                    DnsResponseCode.NOERROR,
+                    withoutInstance.resolveShort(above, DnsRecordType.TXT).code(),
+                    above);
+        }
+    }
+
+    /** HAProxy gives each additional record to one server with that target. */
+    @Test
+    void instancesOfOneHostHaveTheirOwnTargetsWithTheirMetadata() {
+        put("o4", "10.0.0.1", Status.PASSING, "a");
+        awaitTable();
+        List<String> targets = data(resolve("orders", DnsRecordType.SRV)).stream()
+                .map(srv -> srv.split(" ", -1)[3])
+                .distinct()
+                .toList();
+        assertEquals(3, targets.size());
+        targets.forEach(target -> assertEquals(List.of("k=v"), data(resolve(target, DnsRecordType.TXT)), target));
+    }
+
+    @Test
+    void srvTargetThatWouldBeTooLongHasOnlyTheAddress() {
+        String domain = "d".repeat(49) + "." + "d".repeat(50) + ".";
+        Instance instance = Records.instance("s".repeat(63), "i".repeat(63), "fd00::2", Status.PASSING);
+        RecordSet srv = new EndpointGroup(List.of(instance), "service." + domain).records(DnsRecordType.SRV, 0, 0);
+        assertEquals(
+                "0 100 8080 fd000000000000000000000000000002.addr." + domain,
+                srv.records().get(0).data());
     }
 
     @Test
@@ -125,7 +185,7 @@ class DnsZoneTest {
     @Test
     void resolvesLocalhost() {
         assertEquals(List.of("127.0.0.1"), data(resolve("here", DnsRecordType.A)));
-        assertEquals(List.of("0 100 8080 h1.here.service.rollcall."), data(resolve("here", DnsRecordType.SRV)));
+        assertEquals(List.of("0 100 8080 h1.here.7f000001.addr.rollcall."), data(resolve("here", DnsRecordType.SRV)));
     }
 
     @Test
@@ -284,7 +344,7 @@ class DnsZoneTest {
         put(Records.instance("slow", "s2", "10.0.0.2", Status.PASSING).withDetails(weights));
         awaitTable();
         assertEquals(
-                List.of("0 300 8080 s1.slow.service.rollcall.", "0 100 8080 s2.slow.service.rollcall."),
+                List.of("0 300 8080 s1.slow.0a000001.addr.rollcall.", "0 100 8080 s2.slow.0a000002.addr.rollcall."),
                 data(resolve("slow", DnsRecordType.SRV)));
     }
 
@@ -423,7 +483,7 @@ class DnsZoneTest {
     /** Returns weight, port and id of each SRV record. */
     private String shop(String name) {
         return String.join(", ", data(resolve(name, DnsRecordType.SRV)))
-                .replaceAll("\\b0 |\\.shop\\.service\\.rollcall\\.", "");
+                .replaceAll("\\b0 |\\.shop\\.0a000101\\.addr\\.rollcall\\.", "");
     }
 
     @Test

@@ -339,7 +339,7 @@ class DiscoveryRoutesTest {
         JsonObject srv = agent.get("/resolve?name=orders&type=SRV").json();
         assertEquals(0, srv.getInteger("Status"));
         assertEquals(
-                "0 100 8080 o1.orders.service.rollcall.",
+                "0 100 8080 o1.orders.0a000007.addr.rollcall.",
                 srv.getJsonArray("Answer").getJsonObject(0).getString("data"));
         assertEquals("10.0.0.7", srv.getJsonArray("Additional").getJsonObject(0).getString("data"));
         assertEquals(3, agent.get("/resolve?name=unknown").json().getInteger("Status"));

@@ -79,8 +79,8 @@ class DnsIT {
         assertEquals(both, lines(agent.digAt(http, "+short", "+http-plain", "orders.service.rollcall")));
         assertEquals(both, lines(agent.digAt(http, "+short", "+http-plain-get", "orders.service.rollcall")));
         String srv = agent.dig("_orders._tcp.service.rollcall", "SRV");
-        assertTrue(srv.contains("0 100 8080 o1.orders.service.rollcall."), srv);
-        assertTrue(srv.matches("(?s).*o1.orders.service.rollcall.\\s+0\\s+IN\\s+A\\s+10.0.0.1\n.*"), srv);
+        assertTrue(srv.contains("0 100 8080 o1.orders.0a000001.addr.rollcall."), srv);
+        assertTrue(srv.matches("(?s).*o1.orders.0a000001.addr.rollcall.\\s+0\\s+IN\\s+A\\s+10.0.0.1\n.*"), srv);
         assertEquals("\"version=1\"\n", agent.dig("+short", "orders.service.rollcall", "TXT"));
         assertEquals("o2.orders.service.rollcall.\n", agent.dig("+short", "-x", "10.0.0.2"));
     }
