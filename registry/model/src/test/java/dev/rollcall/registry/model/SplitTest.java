@@ -5,9 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class SplitTest {
@@ -41,6 +46,59 @@ class SplitTest {
                 assertEquals(percent, 100 * weights.getOrDefault("i0", 0) / total, 0.5);
                 assertTrue(weights.values().stream().allMatch(weight -> weight >= 1 && weight <= 65_535));
             }
+        }
+    }
+
+    @Test
+    void smallWeightsKeepTheSharesWheneverTheirRatioFits() {
+        List<Integer> counts = List.of(1, 2, 3, 7, 20, 101);
+        for (int canaries : counts) {
+            for (int others : counts) {
+                for (boolean uneven : List.of(false, true)) {
+                    instances.clear();
+                    for (int i = 0; i < canaries + others; i++) {
+                        add(
+                                Status.PASSING,
+                                uneven ? 100 + 70 * (i % 3) : 100,
+                                i >= canaries ? "old" : uneven && i % 2 == 1 ? "beta" : "canary");
+                    }
+                    for (int percent = 1; percent < 97; percent++) {
+                        assertSmallWeights(new Split(Map.of("canary", percent, "beta", 3)), !uneven);
+                    }
+                }
+            }
+        }
+    }
+
+    private void assertSmallWeights(Split split, boolean twoEvenParts) {
+        List<Instance> endpoints = Traffic.endpoints(instances, split);
+        List<String> parts = endpoints.stream().map(split::partOf).toList();
+        int[] large = endpoints.stream().mapToInt(Instance::effectiveWeight).toArray();
+        int[] small = SmallWeights.of(large, parts);
+        String title = split + " " + Arrays.toString(large) + " " + Arrays.toString(small);
+        if (small == null) {
+            IntSummaryStatistics range = Arrays.stream(large).summaryStatistics();
+            assertTrue(range.getMax() > (twoEvenParts ? 256 : 64) * range.getMin(), title);
+            return;
+        }
+        assertTrue(Arrays.stream(small).allMatch(weight -> weight >= 1 && weight <= 256), title);
+        double percents = parts.stream().distinct().mapToInt(split::percentOf).sum();
+        for (String part : Set.copyOf(parts)) {
+            double given = IntStream.range(0, small.length)
+                    .filter(at -> parts.get(at).equals(part))
+                    .map(at -> small[at])
+                    .sum();
+            double wanted = split.percentOf(part) / percents;
+            assertEquals(wanted, given / Arrays.stream(small).sum(), wanted * (twoEvenParts ? 0.025 : 0.03), title);
+        }
+    }
+
+    @Test
+    void smallWeightsOfTwoInstancesAreExact() {
+        for (int percent = 1; percent < 100; percent++) {
+            int[] small = Objects.requireNonNull(
+                    SmallWeights.of(new int[] {100 * percent, 10_000 - 100 * percent}, List.of("v2", "")));
+            assertEquals(percent * (small[0] + small[1]), 100 * small[0]);
         }
     }
 

@@ -6,6 +6,7 @@ import dev.rollcall.client.wire.ListFeed;
 import dev.rollcall.client.wire.Listing;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.net.Authority;
+import dev.rollcall.registry.model.SmallWeights;
 import freemarker.template.TemplateModelException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,6 +24,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -161,15 +163,29 @@ public final class Feeds implements AutoCloseable {
 
     /** Converts an endpoint list into the maps that a template sees. As for gateways, a service without a port is no endpoint. */
     private static List<Object> endpoints(List<JsonMap> records) {
-        return records.stream()
+        List<JsonMap> shown = records.stream()
                 .filter(record -> record.number("port", 0) != 0)
                 .sorted(Comparator.comparing(record -> record.text("id", "")))
-                .<Object>map(Feeds::endpoint)
+                .toList();
+        int[] weights = weights(shown);
+        return IntStream.range(0, shown.size())
+                .<Object>mapToObj(at -> endpoint(shown.get(at), weights[at]))
                 .toList();
     }
 
+    private static int[] weights(List<JsonMap> records) {
+        // Agents of 0.2.0 can send the weight 0, which nginx rejects.
+        int[] sent = records.stream()
+                .mapToInt(record -> (int) Math.max(1, record.number("weight", 0)))
+                .toArray();
+        List<String> parts =
+                records.stream().map(record -> record.text("part", "")).toList();
+        int[] small = Set.copyOf(parts).size() > 1 ? SmallWeights.of(sent, parts) : null;
+        return small == null ? sent : small;
+    }
+
     /** Templates get every field that the agent sends. */
-    private static Map<String, Object> endpoint(JsonMap record) {
+    private static Map<String, Object> endpoint(JsonMap record, int weight) {
         Map<String, Object> fields =
                 new TreeMap<>(record.require("id").require("address").fields());
         int port = (int) record.number("port", 0);
@@ -178,8 +194,7 @@ public final class Feeds implements AutoCloseable {
         fields.putIfAbsent("registeredId", record.text("id", ""));
         fields.putIfAbsent("site", "");
         fields.put("hostport", new Authority(record.text("address", ""), port).toString());
-        // Agents of 0.2.0 can send the weight 0, which nginx rejects.
-        fields.put("weight", (int) Math.max(1, record.number("weight", 0)));
+        fields.put("weight", weight);
         fields.put("meta", new TreeMap<>(record.child("meta").fields()));
         fields.put("ports", new TreeMap<>(record.child("ports").fields()));
         return fields;

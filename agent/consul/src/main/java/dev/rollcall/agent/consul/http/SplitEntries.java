@@ -1,21 +1,19 @@
 package dev.rollcall.agent.consul.http;
 
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.SmallWeights;
 import dev.rollcall.registry.table.ServiceView;
-import java.util.IntSummaryStatistics;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Shows the split and the ranks of a service in the entries that a request has selected. */
 final class SplitEntries {
-    /** The largest weight that HAProxy accepts, to which templates pass Consul's weights. */
-    private static final double PREFERRED_MAX = 256;
-
-    /** Rounding a smaller weight would distort its share, so this outranks {@link #PREFERRED_MAX}. */
-    private static final double PREFERRED_MIN = 20;
+    /** The smallest weight of a split that has no {@link SmallWeights}. Rounding a smaller one would distort its share. */
+    private static final double MIN_LARGE_WEIGHT = 20;
 
     private SplitEntries() {}
 
@@ -28,17 +26,29 @@ final class SplitEntries {
         }
         List<Instance> endpoints = view.rules()
                 .endpointsOf(selected.get().map(ServiceEntry::instance).toList());
-        boolean onePart =
-                endpoints.stream().map(view.rules().split()::partOf).distinct().count() == 1;
-        Map<String, Integer> weights =
-                endpoints.stream().collect(Collectors.toMap(Instance::id, Instance::effectiveWeight));
-        IntSummaryStatistics range =
-                endpoints.stream().mapToInt(Instance::effectiveWeight).summaryStatistics();
-        double scale = Math.min(1, Math.max(PREFERRED_MAX / range.getMax(), PREFERRED_MIN / range.getMin()));
+        List<String> parts =
+                endpoints.stream().map(view.rules().split()::partOf).toList();
+        boolean divided = parts.stream().distinct().count() > 1;
+        int[] shares = endpoints.stream().mapToInt(Instance::effectiveWeight).toArray();
+        int[] shown = divided ? scaled(shares, parts) : shares;
+        Map<String, Integer> weights = new HashMap<>();
+        for (int at = 0; at < shown.length; at++) {
+            weights.put(endpoints.get(at).id(), shown[at]);
+        }
         return selected.get().map(entry -> {
             int weight = weights.getOrDefault(entry.instance().id(), 0);
-            boolean unchanged = !entry.instance().isEndpoint() || (onePart && weight > 0);
-            return unchanged ? entry : entry.withShare((int) Math.round(weight * scale));
+            boolean unchanged = !entry.instance().isEndpoint() || (!divided && weight > 0);
+            return unchanged ? entry : entry.withShare(weight);
         });
+    }
+
+    private static int[] scaled(int[] weights, List<String> parts) {
+        int[] small = SmallWeights.of(weights, parts);
+        if (small != null) {
+            return small;
+        }
+        double scale =
+                Math.min(1, MIN_LARGE_WEIGHT / Arrays.stream(weights).min().orElseThrow());
+        return Arrays.stream(weights).map(one -> (int) Math.round(one * scale)).toArray();
     }
 }

@@ -55,13 +55,22 @@ class SplitEntriesTest {
 
     @Test
     void weightsGiveTheListedInstancesTheirShares() {
-        assertEquals("b1=990 b2=990 g=20", split(1));
-        assertEquals("b1=256 b2=256 g=57", split(10));
+        assertEquals("b1=198 b2=198 g=4", split(1));
+        assertEquals("b1=252 b2=252 g=56", split(10));
         assertEquals(
-                JsonObject.of("Passing", 57, "Warning", 57),
+                JsonObject.of("Passing", 56, "Warning", 56),
                 agent.get("/v1/catalog/service/web").array().getJsonObject(2).getJsonObject("ServiceWeights"));
         agent.put("web", "b2", Status.WARNING, "blue");
-        assertEquals("b1=256 g=28", weights(agent.get(WEB + "?passing")));
+        assertEquals("b1=252 g=28", weights(agent.get(WEB + "?passing")));
+    }
+
+    @Test
+    void weightsExceedTheLimitOfHaproxyOnlyIfTheSharesNeedThat() {
+        agent.put("web", "b2", Status.CRITICAL, "blue");
+        assertEquals("b1=247 g=13", split(5));
+        agent.put("web", "g2", Status.PASSING, "green");
+        agent.put("web", "g3", Status.PASSING, "green");
+        assertEquals("b1=5940 g=20 g2=20 g3=20", split(1));
     }
 
     @Test

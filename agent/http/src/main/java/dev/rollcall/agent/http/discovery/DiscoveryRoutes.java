@@ -143,10 +143,10 @@ public final class DiscoveryRoutes {
 
     private EventEncoder<ServiceView> newEncoder(EventForm form) {
         return new EventEncoder<>("endpoints", (sent, view, reset) -> {
-            List<Instance> standby = form.standby() ? view.standby().endpoints() : List.of();
+            ServiceView standby = form.standby() ? view.standby() : view.with(List.of());
             boolean sameStandby = sent == null
                     || !form.standby()
-                    || ResponseBodies.lookAlike(sent.standby().endpoints(), standby);
+                    || ResponseBodies.lookAlike(sent.standby().endpoints(), standby.endpoints());
             ListBody<?> body = ResponseBodies.update(sameStandby ? sent : null, view, reset, form.all(), shownSite());
             if (body != null && !form.namesSite()) {
                 ResponseBodies.addFailover(view, body);
@@ -496,7 +496,7 @@ public final class DiscoveryRoutes {
     private Iterator<Buffer> encode(Targets.Resolved resolved, ServiceView view, LookupRequest request) {
         ListBody<Instance> body = ResponseBodies.service(view, resolved.view(), request.all(), shownSite());
         if (request.standby()) {
-            ResponseBodies.addStandby(view.standby().endpoints(), body);
+            ResponseBodies.addStandby(view.standby(), body);
         }
         Target target = resolved.target();
         if (target.site().isEmpty()) {

@@ -7,6 +7,7 @@ import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
@@ -215,12 +216,18 @@ final class ResponseBodies {
             response.put("protected", true);
         }
         if (!all) {
-            return new ListBody<>(response, "endpoints", view.endpoints(), located.compose(InstanceRecord::publicView));
+            return new ListBody<>(response, "endpoints", view.endpoints(), one -> located.apply(endpoint(view, one)));
         }
         TrafficReport traffic = new TrafficReport(unfiltered);
         TrafficReport.addRules(view.rules(), response);
         return new ListBody<>(
                 response, "instances", view.instances(), one -> traffic.addShare(one, located.apply(record(one))));
+    }
+
+    private static JsonObject endpoint(ServiceView view, Instance endpoint) {
+        Split split = view.rules().split();
+        JsonObject json = InstanceRecord.publicView(endpoint);
+        return split.isEmpty() ? json : json.put("part", split.partOf(endpoint));
     }
 
     /** Names the other sites in a list whose target names none. */
@@ -233,14 +240,14 @@ final class ResponseBodies {
     }
 
     /** Adds the endpoints that a gateway may try when those of the list fail. */
-    static void addStandby(List<Instance> standby, ListBody<?> body) {
+    static void addStandby(ServiceView standby, ListBody<?> body) {
         // Unlike the list itself, they are encoded at once.
         JsonArray shown = new JsonArray();
         long bytes = 0;
-        for (Instance endpoint : standby) {
+        for (Instance endpoint : standby.endpoints()) {
             bytes += endpoint.heapBytes();
             if (bytes <= MAX_STANDBY_BYTES) {
-                shown.add(InstanceRecord.publicView(endpoint));
+                shown.add(endpoint(standby, endpoint));
             }
         }
         if (!shown.isEmpty()) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.net.httpserver.HttpServer;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
+import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.DnsAgent;
 import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.agent.process.TestCluster;
@@ -51,6 +52,30 @@ class TemplateIT {
     @AfterEach
     void stop() {
         agent.close();
+    }
+
+    @Test
+    void weightsOfASplitFitIntoHaproxy() throws Exception {
+        Callers callers = new Callers(null);
+        for (String tag : List.of("v1", "v2")) {
+            String body = "{'service':'web','id':'%s','tags':['%1$s'],'address':'10.0.0.1','port':80,'weight':300}";
+            callers.awaitStatus(
+                    200,
+                    Callers.Who.LOCAL,
+                    agent.clientPort(),
+                    "POST /v1/external " + body.formatted(tag).replace('\'', '"'));
+        }
+        Path out = directory.resolve("out");
+        Files.writeString(directory.resolve("t.ftl"), "<#list resolved('web') as i>${i.weight} </#list>");
+        try (RunningCommand follow = template("t.ftl", "--to=out")) {
+            Await.until(
+                    "they have their own weights",
+                    () -> RunningCommand.read(out).equals("300 300 "));
+            String split = "PUT /v1/services/web/split {\"split\":{\"v2\":5}}";
+            callers.awaitStatus(200, Callers.Who.LOCAL, agent.clientPort(), split);
+            Await.until("the split is written", () -> !RunningCommand.read(out).equals("300 300 "));
+            assertEquals("247 13 ", RunningCommand.read(out), follow::err);
+        }
     }
 
     @Test
