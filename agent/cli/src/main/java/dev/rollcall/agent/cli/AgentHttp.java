@@ -96,7 +96,7 @@ final class AgentHttp implements AgentApi {
         }
         if (list.flag("incomplete")) {
             warnings.accept("this list is incomplete: the agent lacks the memory for all "
-                    + (list.has("agents") ? "agents" : "instances"));
+                    + (list.has("agents") ? "agents" : "instances, or has only its saved lists"));
         }
         return list;
     }

@@ -106,7 +106,7 @@ public interface Lookup {
     interface Result {
         Version version();
 
-        /** Whether instances may be missing, because the table has reached its limit in bytes. */
+        /** Whether instances may be missing, because the table has reached its limit in bytes, or has only some services. */
         boolean incomplete();
     }
 

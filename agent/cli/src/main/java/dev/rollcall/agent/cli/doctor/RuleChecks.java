@@ -50,7 +50,9 @@ public final class RuleChecks {
         String path = service.isEmpty() ? "/v1/services?site=" : "/v1/services/" + service + "?all=true&site=";
         Predicate<String> findsNone = query -> {
             JsonReader found = get.apply(path + query);
-            return found.has(list) && found.children(list).isEmpty();
+            return found.has(list)
+                    && !found.flag("incomplete")
+                    && found.children(list).isEmpty();
         };
         List<String> problems = new ArrayList<>();
         List<String> sites = rule.child("failover").texts("to");

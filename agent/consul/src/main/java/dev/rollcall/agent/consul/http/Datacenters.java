@@ -29,10 +29,14 @@ final class Datacenters {
         this.local = local;
         this.table = table;
         this.watches = new HealthWatches(table, local.queries().catalog());
-        this.held = local.over(watches::held);
+        this.held = overHeld(local);
         table.sites()
                 .onChange(() ->
                         others.keySet().removeIf(site -> !table.directory().knows(site)));
+    }
+
+    private static CatalogRoutes overHeld(CatalogRoutes routes) {
+        return routes.over(request -> HealthWatches.held(routes.queries().catalog(), request));
     }
 
     /** Returns the handler of a query over all services; see {@link Catalog#orVoter}. */
@@ -49,6 +53,8 @@ final class Datacenters {
             Runnable query = () -> handler.accept(routes, context);
             if (routes.equals(local)) {
                 watches.route(context, query, () -> handler.accept(held, context));
+            } else if (routes.queries().catalog().hasOnlySaved()) {
+                HealthWatches.runBriefly(context, () -> handler.accept(overHeld(routes), context));
             } else {
                 query.run();
             }

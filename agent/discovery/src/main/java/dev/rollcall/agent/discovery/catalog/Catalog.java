@@ -90,6 +90,8 @@ public final class Catalog {
     private final Vertx vertx;
     private final EndpointTable table;
     private final SnapshotIndex<Selection> selections = new SnapshotIndex<>(Selection::of);
+    private final SnapshotIndex<Selection> savedSelections =
+            new SnapshotIndex<>(snapshot -> new Selection(snapshot.services(), snapshot.version(), true, false));
     private final boolean enabled;
     private final Limits limits;
     private final Supplier<@Nullable String> memoryCheck;
@@ -175,6 +177,16 @@ public final class Catalog {
     /** Returns the services that the table has in memory, which need not be all. */
     public Selection held() {
         return selections.of(table.snapshot());
+    }
+
+    /** Whether the table serves saved lists, which have some services but may lack others. */
+    public boolean hasOnlySaved() {
+        return !isLocal() && table.isFromDisk() && !held().services().isEmpty();
+    }
+
+    /** Like {@link #all}, but returns an incomplete list if the table {@link #hasOnlySaved}. The caller has to pass that mark on. */
+    public Future<Selection> allOrSaved() {
+        return hasOnlySaved() ? Future.succeededFuture(savedSelections.of(table.snapshot())) : all();
     }
 
     /** Returns the catalog of a linked site, which has no index and asks no voter; this one for any other name. */
@@ -316,9 +328,14 @@ public final class Catalog {
      */
     public Future<Selection> query(String filter) {
         TableSnapshot snapshot = table.snapshot();
-        return snapshot.holdsAll()
-                ? run(deadline -> new Search(filter, deadline).all(snapshot))
-                : Future.failedFuture(new CatalogException("this agent no longer holds all services: try again"));
+        if (snapshot.holdsAll()) {
+            return run(deadline -> new Search(filter, deadline).all(snapshot));
+        }
+        return allOrSaved()
+                .compose(all -> all.paged()
+                        ? Future.failedFuture(
+                                new CatalogException("this agent no longer holds all services: try again"))
+                        : query(all.services(), filter).map(all::with));
     }
 
     /** Finds the instances of one service that match a filter. */

@@ -54,6 +54,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -263,32 +264,45 @@ public final class DiscoveryRoutes {
         if (!isStream(context)) {
             selectAll(
                     context,
+                    Catalog::allOrSaved,
                     (some, all) -> send(context, lookups, ResponseBodies.services(some), some.incomplete()),
                     all -> ResponseBodies.pagedServices(all, "", "]}", page -> filtered(context, page)));
+        } else if (catalog.hasOnlySaved()) {
+            // The stream ends with the saved lists, so that none of its events can pass for complete.
+            streamServices(context, catalog::hasOnlySaved, catalog::allOrSaved, () -> true);
         } else if (catalog.isLocal()) {
-            admitStream(context);
-            Supplier<Quality> quality = () -> Quality.of(lookup, lookup, isIncomplete());
-            EventStream<Selection> stream = stream(context, listEvents, quality);
-            stream.open("services", listener -> {
-                LatestSelection readable = new LatestSelection(context, catalog, all -> listener.accept(all, false));
-                ReadScope.of(ApiRequest.of(context)).recheck(readable::update, stream::reset);
-                return catalog.subscribe(() -> {
-                    if (catalog.isLocal()) {
-                        var unused = readable.update();
-                    } else {
-                        stream.reset();
-                    }
-                });
-            });
+            streamServices(context, catalog::isLocal, catalog::all, this::isIncomplete);
         } else {
             admitStream(context);
             PagedEventStream.open(context, catalog, limits.heartbeatMs()).onComplete(end -> streams.decrementAndGet());
         }
     }
 
+    private void streamServices(
+            RoutingContext context,
+            BooleanSupplier lasts,
+            Supplier<Future<Selection>> source,
+            BooleanSupplier incomplete) {
+        admitStream(context);
+        Supplier<Quality> quality = () -> Quality.of(lookup, lookup, incomplete.getAsBoolean());
+        EventStream<Selection> stream = stream(context, listEvents, quality);
+        stream.open("services", listener -> {
+            LatestSelection readable = new LatestSelection(context, source, all -> listener.accept(all, false));
+            ReadScope.of(ApiRequest.of(context)).recheck(readable::update, stream::reset);
+            return catalog.subscribe(() -> {
+                if (lasts.getAsBoolean()) {
+                    var unused = readable.update();
+                } else {
+                    stream.reset();
+                }
+            });
+        });
+    }
+
     private void instances(RoutingContext context) {
         selectAll(
                 context,
+                Catalog::allOrSaved,
                 (some, all) -> send(context, lists, ResponseBodies.instances(some, all), some.incomplete()),
                 all -> new PagedList<>(
                         ResponseBodies.instances(all, all).format("", ""),
@@ -297,8 +311,10 @@ public final class DiscoveryRoutes {
 
     private void prometheusTargets(RoutingContext context) {
         ListResponses.Format<Instance> format = new ListResponses.Format<>("[", PrometheusTargets::encode, "]");
+        // Prometheus keeps its targets after an error, and would drop those that saved lists lack.
         selectAll(
                 context,
+                Catalog::all,
                 (some, all) -> send(
                         context, lists, format.parts(targets(some.services()).iterator()), some.incomplete()),
                 all -> new PagedList<>(format, page -> filtered(context, page).map(DiscoveryRoutes::targets)));
@@ -341,9 +357,12 @@ public final class DiscoveryRoutes {
      * @param paged returns the list of an agent that does not hold all services
      */
     private void selectAll(
-            RoutingContext context, BiConsumer<Selection, Selection> respond, Function<Selection, PagedList<?>> paged) {
+            RoutingContext context,
+            Function<Catalog, Future<Selection>> source,
+            BiConsumer<Selection, Selection> respond,
+            Function<Selection, PagedList<?>> paged) {
         Catalog ofSite = context.get(CATALOG);
-        Future<Selection> unfiltered = ofSite.all();
+        Future<Selection> unfiltered = source.apply(ofSite);
         unfiltered
                 .compose(all -> all.paged() ? Future.succeededFuture(all) : filtered(context, all, ofSite::query))
                 .compose(all -> all.readable(ApiRequest.of(context)))

@@ -2,23 +2,23 @@ package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.ReadScope;
-import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.Selection;
 import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Passes on the services that an event stream may show, in the order of their versions. Confined to the event loop of its request. */
 final class LatestSelection {
     private final RoutingContext context;
-    private final Catalog catalog;
+    private final Supplier<Future<Selection>> source;
     private final Consumer<Selection> listener;
     private Future<?> running = Future.succeededFuture();
     private boolean outdated;
 
-    LatestSelection(RoutingContext context, Catalog catalog, Consumer<Selection> listener) {
+    LatestSelection(RoutingContext context, Supplier<Future<Selection>> source, Consumer<Selection> listener) {
         this.context = context;
-        this.catalog = catalog;
+        this.source = source;
         this.listener = listener;
     }
 
@@ -28,7 +28,7 @@ final class LatestSelection {
         if (outdated) {
             return running;
         }
-        Future<Selection> all = catalog.all();
+        Future<Selection> all = source.get();
         // Before the first list there is nothing to show.
         running = all.succeeded() && !all.result().paged()
                 ? all.result().readable(ApiRequest.of(context)).onSuccess(listener::accept)

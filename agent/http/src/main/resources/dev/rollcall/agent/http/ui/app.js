@@ -94,7 +94,7 @@ function received(event) {
   if (event.stale) {
     const since = time(new Date(Date.now() - event.age * 1000));
     show('stale', 'Store unavailable', h('span', {},
-      `This agent has had no contact with the store since ${since}. The page shows this agent's own lists, which can differ from the store.`));
+      `This agent has had no contact with the store since ${since}. The page shows this agent's own lists, which can differ from the store${event.incomplete ? ' and may lack services' : ''}.`));
   } else if (document.body.dataset.connection !== 'live') {
     show('live', 'Live');
   }

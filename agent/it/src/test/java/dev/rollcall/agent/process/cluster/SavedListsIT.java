@@ -15,6 +15,7 @@ import dev.rollcall.agent.process.DnsAgent;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.RealEtcd;
 import dev.rollcall.agent.process.RunningCommand;
+import dev.rollcall.agent.process.TestCommands;
 import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.FreePorts;
@@ -29,8 +30,12 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +48,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SavedListsIT {
     private static final String ADDRESS = "127.0.0.7";
     private static final String ORDERS = "GET /v1/services/orders";
+    private static final String INCOMPLETE = "X-Rollcall-Incomplete";
+    private static final String INDEX = "X-Consul-Index";
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -86,6 +93,126 @@ class SavedListsIT {
             assertEquals(503, status(Who.LOCAL, ORDERS));
             Await.until("the damage is reported", () -> client.log().contains("the file is damaged"));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--hold-used-only=false", "--hold-used-only"})
+    void listsOfAllServicesAreIncompleteUntilTheStoreReturns(String mode) throws Exception {
+        try (AgentProcess voter = AgentProcess.singleVoter("voter", directory);
+                AgentProcess client = client(voter.clientPort()).withArguments(mode)) {
+            voter.start();
+            fill(voter.clientPort());
+            useOrders(client);
+            voter.kill();
+            restart(client);
+            callers.awaitStatus(200, Who.LOCAL, port, ORDERS);
+            for (String path : List.of(
+                    "catalog/services",
+                    "catalog/services?stale&dc=dc1&filter=ServicePort==80",
+                    "health/state/any",
+                    "services",
+                    "instances?filter=port==80")) {
+                assertIncomplete(path, "orders");
+            }
+            // These clients keep their list after an error, and would take a shorter one for complete.
+            assertEquals(503, status(Who.LOCAL, "GET /v1/prometheus/targets"));
+            assertEquals(503, status(Who.LOCAL, "GET /v1/catalog/nodes"));
+            assertEquals(500, status(Who.LOCAL, "GET /v1/catalog/services?consistent"));
+
+            Path created = directory.resolve("created");
+            Path kept = Files.writeString(directory.resolve("kept"), "earlier");
+            Files.writeString(directory.resolve("t.ftl"), "${services()?join('-')}");
+            String endpoints = "--endpoints=127.0.0.1:" + port;
+            try (RunningCommand creating =
+                            new RunningCommand(directory, List.of("template", endpoints, "t.ftl", "--to=created"));
+                    RunningCommand keeping =
+                            new RunningCommand(directory, List.of("template", endpoints, "t.ftl", "--to=kept"))) {
+                Await.until(
+                        "a new file has the saved services",
+                        () -> RunningCommand.read(created).equals("orders"));
+                Await.until("the outage is reported", () -> keeping.err().contains("no current list"));
+                assertEquals("earlier", Files.readString(kept));
+
+                HttpResponse<Stream<String>> events = callers.later(
+                                Who.LOCAL,
+                                port,
+                                "GET /v1/services",
+                                HttpResponse.BodyHandlers.ofLines(),
+                                "Accept",
+                                "text/event-stream")
+                        .join();
+                List<String> lines = new CopyOnWriteArrayList<>();
+                CompletableFuture<Void> stream =
+                        CompletableFuture.runAsync(() -> events.body().forEach(lines::add));
+                Await.until("the stream has a list", () -> lines.toString().contains("orders"));
+                HttpResponse<String> saved = assertIncomplete("catalog/services", "orders");
+                voter.start();
+                awaitCompleteCatalog(saved);
+                Await.until("the stream of the incomplete list ends", stream::isDone);
+                assertTrue(
+                        lines.stream()
+                                .filter(line -> line.startsWith("data:"))
+                                .allMatch(line -> line.contains("\"incomplete\":true")),
+                        lines::toString);
+                for (Path file : List.of(created, kept)) {
+                    Await.until(
+                            file + " has all services",
+                            () -> RunningCommand.read(file).equals("billing-orders"));
+                }
+                assertTrue(creating.process.isAlive());
+            }
+        }
+    }
+
+    @Test
+    void listsTheSavedServicesOfAnotherSite() throws Exception {
+        try (AgentProcess west = AgentProcess.singleVoter("west", directory);
+                AgentProcess voter = AgentProcess.singleVoter("voter", directory);
+                AgentProcess client = client(voter.clientPort())) {
+            west.start();
+            voter.start();
+            client.start();
+            fill(west.clientPort());
+            callers.awaitStatus(200, Who.LOCAL, port, "GET /health");
+            String join = "--join=127.0.0.1:" + west.clientPort();
+            List<String> link = List.of("site", "add", "west", join, "--endpoints=127.0.0.1:" + voter.clientPort());
+            assertEquals(0, TestCommands.run(link, Map.of(), System.out, System.err));
+            Await.until(
+                    "the copy is saved",
+                    () -> status(Who.LOCAL, "GET /v1/health/service/orders?dc=west") == 200
+                            && RunningCommand.read(file()).contains("orders/i1"));
+            voter.kill();
+            restart(client);
+            callers.awaitStatus(200, Who.LOCAL, port, "GET /v1/health/service/orders?dc=west");
+            assertIncomplete("services?site=west", "orders");
+            HttpResponse<String> saved = assertIncomplete("catalog/services?dc=west", "orders");
+            voter.start();
+            awaitCompleteCatalog(saved);
+        }
+    }
+
+    private HttpResponse<String> assertIncomplete(String path, String service) {
+        HttpResponse<String> response = callers.send(Who.LOCAL, port, "GET /v1/" + path);
+        assertEquals(200, response.statusCode(), path + ": " + response.body());
+        assertTrue(response.headers().firstValue(INCOMPLETE).isPresent(), path);
+        assertTrue(path.startsWith("health") || response.body().contains(service), response::body);
+        return response;
+    }
+
+    /** Continues with blocking queries, each of which would outlast the test. A client ignores a response with the same index. */
+    private void awaitCompleteCatalog(HttpResponse<String> first) {
+        String query = first.uri().getQuery() == null ? "" : first.uri().getQuery() + "&";
+        AtomicReference<HttpResponse<String>> known = new AtomicReference<>(first);
+        Await.until("a blocking query has the complete list", () -> {
+            String index = known.get().headers().firstValue(INDEX).orElseThrow();
+            HttpResponse<String> next =
+                    callers.send(Who.LOCAL, port, "GET /v1/catalog/services?" + query + "wait=10m&index=" + index);
+            if (!next.headers().firstValue(INDEX).orElse(index).equals(index)) {
+                known.set(next);
+            }
+            return known.get().headers().firstValue(INCOMPLETE).isEmpty();
+        });
+        assertTrue(known.get().body().contains("billing"), known.get()::body);
     }
 
     @Test
@@ -137,6 +264,14 @@ class SavedListsIT {
                 assertEquals(restarted ? 503 : 401, status(Who.ANONYMOUS, ORDERS));
                 assertEquals(200, status(Who.LOCAL, ORDERS));
                 assertEquals("orders".equals(agentUser) ? 403 : 200, status(Who.LOCAL, "GET /v1/services/billing"));
+                if (restarted) {
+                    for (String list : List.of("GET /v1/services", "GET /v1/catalog/services")) {
+                        assertEquals(503, status(Who.ANONYMOUS, list));
+                        assertEquals(
+                                !"orders".equals(agentUser),
+                                callers.send(Who.LOCAL, port, list).body().contains("billing"));
+                    }
+                }
                 assertEquals(DnsResponseCode.NOERROR, dns("orders"));
                 assertEquals(
                         readUser.equals("all") ? DnsResponseCode.NOERROR : DnsResponseCode.NXDOMAIN, dns("billing"));

@@ -9,6 +9,7 @@ import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.agent.process.TestCommands;
 import dev.rollcall.registry.fixture.Await;
@@ -105,14 +106,7 @@ class TraefikIT {
         AgentMonitor agent = new AgentMonitor(FreePorts.next());
         String address = "127.0.0.1:" + agent.port();
         try (AgentProcess voter = AgentProcess.singleVoter("n1", directory);
-                AgentProcess client = new AgentProcess(
-                        "client",
-                        directory,
-                        List.of(
-                                mode,
-                                "--data-dir=" + directory.resolve("client"),
-                                "--join=127.0.0.1:" + voter.clientPort(),
-                                "--listen-client-urls=http://" + address))) {
+                AgentProcess client = client(directory, mode, voter, address)) {
             voter.start();
             client.start();
             agent.awaitReady();
@@ -135,10 +129,64 @@ class TraefikIT {
         }
     }
 
+    /** Traefik never looks up the service without its tag, so the agent does not save that. */
+    @ParameterizedTest
+    @ValueSource(strings = {"--hold-used-only=false", "--hold-used-only"})
+    void restartsWithItsAgentWithoutVoters(String mode, @TempDir Path directory) throws Exception {
+        Program.assume("traefik");
+        AgentMonitor agent = new AgentMonitor(FreePorts.next());
+        String address = "127.0.0.1:" + agent.port();
+        try (AgentProcess voter = AgentProcess.singleVoter("n1", directory);
+                AgentProcess client = client(directory, mode, voter, address)) {
+            voter.start();
+            client.start();
+            agent.awaitReady();
+            register(voter, "db", serve("db"), "db", "internal");
+            register(voter, serve("one"), "one");
+            try (Program traefik = traefik(directory, address)) {
+                awaitResponses("one");
+                Await.until(
+                        "the list is saved",
+                        () -> RunningCommand.read(directory.resolve("client/saved-lists"))
+                                .contains("web/one"));
+                traefik.signal("TERM");
+            }
+            voter.kill();
+            client.kill();
+            client.start();
+            try (Program traefik = traefik(directory, address)) {
+                awaitResponses("one");
+
+                voter.start();
+                register(voter, "shop", serve("shop"), "shop", TAG);
+                Await.until(
+                        "a new service gets requests",
+                        () -> gateway.get("/shop/").body().equals("shop"));
+                traefik.signal("TERM");
+            }
+        }
+    }
+
+    private static AgentProcess client(Path directory, String mode, AgentProcess voter, String address) {
+        return new AgentProcess(
+                "client",
+                directory,
+                List.of(
+                        mode,
+                        "--data-dir=" + directory.resolve("client"),
+                        "--join=127.0.0.1:" + voter.clientPort(),
+                        "--listen-client-urls=http://" + address));
+    }
+
     private static void register(AgentProcess agent, HttpServer server, String id) throws Exception {
+        register(agent, "web", server, id, TAG);
+    }
+
+    private static void register(AgentProcess agent, String name, HttpServer server, String id, String tag)
+            throws Exception {
         JsonObject service = JsonObject.of(
                 "Name",
-                "web",
+                name,
                 "ID",
                 id,
                 "Address",
@@ -146,7 +194,7 @@ class TraefikIT {
                 "Port",
                 server.getAddress().getPort(),
                 "Tags",
-                JsonArray.of(TAG, id));
+                JsonArray.of(tag, id));
         Await.until(
                 id + " is registered",
                 () -> new Callers(null)

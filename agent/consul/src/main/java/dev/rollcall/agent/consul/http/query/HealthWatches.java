@@ -18,6 +18,9 @@ import java.util.function.BooleanSupplier;
  *
  * <p>An agent that holds single services forwards the watch to a voter. In an outage, the lists change by the probes of this agent,
  * which no voter knows. The agent then answers from the services that it holds, provided that none of those in use is missing.
+ *
+ * <p>An agent that has only saved lists answers from them also without a watch, because Traefik begins its watch only after it has
+ * got the catalog.
  */
 public record HealthWatches(EndpointTable table, Catalog catalog) {
     /** A client ignores a response with the index of the previous one, which may have come from a voter. */
@@ -45,7 +48,7 @@ public record HealthWatches(EndpointTable table, Catalog catalog) {
     }
 
     /** Returns the held services that a request may read, as an incomplete list. */
-    public Future<Selection> held(ApiRequest request) {
+    public static Future<Selection> held(Catalog catalog, ApiRequest request) {
         Selection held = catalog.held();
         Lookup.Version stored = held.version();
         var version = new Lookup.Version(stored.generation(), stored.revision(), stored.index() + INDEX_OFFSET);
@@ -59,12 +62,9 @@ public record HealthWatches(EndpointTable table, Catalog catalog) {
         if (isWatch) {
             table.uses().noteHealthWatch();
         }
-        Runnable fromHeld = () -> {
-            context.request().params().set("wait", Math.min(blocking.waitMs(), MAX_WAIT_MS) + "ms");
-            ofHeld.run();
-        };
+        Runnable fromHeld = () -> runBriefly(context, ofHeld);
         Runnable withoutVoter = () -> TableQueries.read(context, awaitQuorumOrOutage(context), decided -> {
-            if (table.isOutdated() && mayAnswer()) {
+            if ((table.isOutdated() && mayAnswer()) || (catalog.hasOnlySaved() && !isDenied())) {
                 fromHeld.run();
             } else {
                 context.put(FALLBACK, new Fallback(this, fromHeld));
@@ -78,6 +78,13 @@ public record HealthWatches(EndpointTable table, Catalog catalog) {
         } else {
             catalog.orVoter(ApiRequest.of(context), withoutVoter);
         }
+    }
+
+    /** Runs a query over the {@link #held} services. It does not wait long, because the next one may get the complete list. */
+    public static void runBriefly(RoutingContext context, Runnable ofHeld) {
+        long waitMs = Math.min(BlockingParameters.parse(context).waitMs(), MAX_WAIT_MS);
+        context.request().params().set("wait", waitMs + "ms");
+        ofHeld.run();
     }
 
     /** The table notices a lost quorum after some seconds. A scan of the store that began until then would hang or fail. */
@@ -116,7 +123,11 @@ public record HealthWatches(EndpointTable table, Catalog catalog) {
     }
 
     private boolean mayAnswer() {
+        return !catalog.isLocal() && table.holdsWatched() && !isDenied();
+    }
+
+    private boolean isDenied() {
         Throwable error = table.storeError();
-        return !catalog.isLocal() && table.holdsWatched() && (error == null || !StoreErrors.isDenied(error));
+        return error != null && StoreErrors.isDenied(error);
     }
 }
