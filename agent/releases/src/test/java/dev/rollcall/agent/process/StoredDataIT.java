@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.awaitility.Awaitility;
@@ -153,6 +154,21 @@ class StoredDataIT {
                 assertEquals(0, agent.terminate(), agent::log);
             }
         }
+    }
+
+    static List<Release> withSavedLists() throws IOException {
+        List<Release> all = Release.all();
+        return all.subList(all.indexOf(Release.of(StoredLists.SINCE)), all.size());
+    }
+
+    @ParameterizedTest
+    @MethodSource("withSavedLists")
+    void servesSavedListsWithoutAStore(Release release, @TempDir Path directory) throws Exception {
+        JsonObject expected = unpack(release, directory);
+        assertContains(
+                StoredLists.FILE,
+                expected.getJsonObject("savedLists"),
+                StoredLists.read(AgentProcess.currentJar(), directory, expected.getInteger("port")));
     }
 
     private static JsonObject unpack(Release release, Path directory) throws IOException {

@@ -136,6 +136,11 @@ class StoredDataRecorder {
                                     .setId(revoked.getToken().getId()));
                     expected.put("revokedToken", revoked.getSecret());
                 }
+                if (release.since(StoredLists.SINCE)) {
+                    files.put(StoredLists.FILE, StoredLists.write(release, voter, directory));
+                    expected.put("savedLists", StoredLists.read(release.jar(), directory, voter.clientPort()));
+                    StoredRouting.assertEffects(voter);
+                }
                 revision = writeToLogAndKill(voter, store, data, files);
             }
             assertTrue(
@@ -145,11 +150,17 @@ class StoredDataRecorder {
 
             voter.start();
             monitor.awaitReady();
+            JsonObject routed = new JsonObject();
+            if (routing) {
+                // The alarm keeps the link from resuming, so it soon counts as lost, and the lists change.
+                StoredRouting.assertFailsOver(voter);
+                routed = withoutIndexes(voter, StoredRouting.PAGES);
+            }
             expected.put("port", voter.clientPort())
                     .put("users", users)
                     .put("compacted", compacted)
                     .put("revision", revision)
-                    .put("pages", pages(monitor));
+                    .put("pages", pages(monitor).mergeIn(routed));
             if (consul) {
                 expected.put(
                         "services",
@@ -165,9 +176,7 @@ class StoredDataRecorder {
                 files.put(StoredData.SNAPSHOT, store.snapshot());
             }
             if (routing) {
-                StoredRouting.assertFailsOver(voter);
                 StoredRouting.assertEffects(voter);
-                expected.getJsonObject("pages").mergeIn(withoutIndexes(voter, StoredRouting.PAGES));
                 west.voter.terminate();
                 files.putAll(files(directory.resolve(OtherSite.MEMBER)));
             }
