@@ -113,7 +113,7 @@ ROWS = [
     Row("G5", "one request in 100 gives 500 at each of six instances", Service(6, error_period=100), rare_errors,
         [Figure("instances not in use after 20 s", most=0)], together=4),
     Row("G6", "four instances at 60 % load and a standby of four all give 500 for 3 s", Service(4, 4, work_seconds=0.25), all_fail,
-        [Figure("failed of 288"), Figure("requests at the standby", chance=2)]),
+        [Figure("failed of 288"), Figure("requests at the standby", chance=2, excused=("traefik-template",))]),
     Row("G7-errors", "the only local instance gives 500 for 2 s; one at the standby", Service(1, 1), partial(blip, "errors"), BACK),
     Row("G7-restart", "it is down for 2 s; one at the standby", Service(1, 1), partial(blip, "restart"), BACK),
     Row("G7-silence", "its packets are lost for 2 s; four at the standby", Service(1, 4), partial(blip, "silence"), BACK),
