@@ -76,7 +76,9 @@ final class XdsCommand {
                 JsonObject node = JsonObject.of("id", id.isEmpty() ? spec().name() : id, "cluster", spec().name());
                 // Node.js needs a locality, also an empty one.
                 node.put("locality", zone.isEmpty() ? new JsonObject() : JsonObject.of("zone", zone));
-                node.put("metadata", JsonObject.of(Resilience.METADATA_KEY, resilienceLevel().label()));
+                node.put(
+                        "metadata",
+                        JsonObject.of(Resilience.METADATA_KEY, resilienceLevel().label()));
                 Map<String, String> files = tls.paths();
                 boolean secure = agents.stream().allMatch(Endpoint::tls);
                 refuseIf(!files.isEmpty() && !secure, "certificates need --endpoints that begin with https://");
@@ -216,7 +218,8 @@ final class XdsCommand {
         }
 
         private JsonObject route() {
-            JsonObject route = JsonObject.of("cluster_header", "x-rollcall-cluster", "timeout", "0s", "idle_timeout", "0s");
+            JsonObject route =
+                    JsonObject.of("cluster_header", "x-rollcall-cluster", "timeout", "0s", "idle_timeout", "0s");
             return resilience.isOn() ? route.put("retry_policy", Resilience.envoyRetries()) : route;
         }
 

@@ -23,6 +23,7 @@ final class Watch {
 
     /** The traits of the last cluster that was sent by name. */
     Traits sentTraits = Traits.NONE;
+
     int sentEjectionPercent = Resilience.MAX_EJECTION_PERCENT;
 
     /** The weights in the last listener that was sent. */

@@ -401,7 +401,9 @@ final class XdsStream implements CallListener {
 
     /** Envoy asks for the endpoints of a cluster only after it has the cluster, so one with a standby is sent twice. */
     private int ejectionPercent(@Nullable Watch watch) {
-        return watch == null || resilience == Resilience.OFF ? Resilience.MAX_EJECTION_PERCENT : watch.ejectionPercent();
+        return watch == null || resilience == Resilience.OFF
+                ? Resilience.MAX_EJECTION_PERCENT
+                : watch.ejectionPercent();
     }
 
     /** Changes that are delivered together share a response. */

@@ -296,8 +296,16 @@ class XdsStreamTest {
         put(instance("web", 1));
         start(PATIENT);
         Cluster named = new Client().ask(CLUSTER, "web").nextCluster();
-        for (Cluster cluster : List.of(named, withResilience("off").nextCluster(), withResilience("fast").nextCluster())) {
-            assertEquals(1_000_000, cluster.getCircuitBreakers().getThresholds(0).getMaxRequests().getValue());
+        for (Cluster cluster : List.of(
+                named,
+                withResilience("off").nextCluster(),
+                withResilience("fast").nextCluster())) {
+            assertEquals(
+                    1_000_000,
+                    cluster.getCircuitBreakers()
+                            .getThresholds(0)
+                            .getMaxRequests()
+                            .getValue());
         }
     }
 

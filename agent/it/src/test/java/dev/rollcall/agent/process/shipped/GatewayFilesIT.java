@@ -217,7 +217,8 @@ class GatewayFilesIT {
         instance(5, request -> (request.path().endsWith("all") ? FAIL : SUCCEED).handle(request));
         addStandby();
         startWithBothInstances(file);
-        Await.until("one instance is ejected", () -> !statuses(6, "POST /web/fail").contains(500));
+        Await.until(
+                "one instance is ejected", () -> !statuses(6, "POST /web/fail").contains(500));
         assertEquals(Collections.nCopies(20, 500), statuses(20, "GET /web/fail/all"));
         assertTrue(Set.of(204, 205).containsAll(statuses(4, "POST /web/")));
     }
