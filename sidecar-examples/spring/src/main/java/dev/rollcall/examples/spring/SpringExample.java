@@ -44,7 +44,7 @@ public class SpringExample {
             return "hello from port " + environment.getProperty("local.server.port") + "\n";
         }
 
-        /** Returns the greeting of another service. It is no proxy: other methods get 405, and a failed call 500. */
+        /** Returns the response of another service to {@code GET /}. Other methods get 405, and a failed call 500. */
         @GetMapping("/call/{service}")
         String call(@PathVariable("service") String service) {
             return services.get().uri("http://" + service + "/").retrieve().body(String.class);
