@@ -54,6 +54,7 @@ class Lane:
         self._hosts = {host: network.hosts[host].with_directory(name) for host in ["gateway", *self.local, *self.standby]}
         self._at = Launcher(self._hosts["gateway"], ROLLCALL, 10000 + number, "", f"web{number}", 20000 + number, follows=False)
         self._ids = itertools.count()
+        self._timeline: list[str] = []
 
     def start(self, launch: Callable[[Launcher, list[str]], None]) -> None:
         """The instances are external ones without checks, so the list never changes, and only the gateway reacts."""
@@ -84,6 +85,7 @@ class Lane:
     def close(self) -> None:
         for host in self._hosts.values():
             host.kill(*host.programs)
+        (self._hosts["gateway"].directory / "timeline").write_text("".join(self._timeline))
 
     def host(self, name: str) -> Host:
         return self._hosts[name]
@@ -124,8 +126,7 @@ class Lane:
                 writer.close()
         instance = re.search(r"instance:(.*?);", response)
         request = Request(request_id, began, int(response[9:12] or 0), instance[1] if instance else None)
-        with open(self._hosts["gateway"].directory / "requests", "a") as log:
-            print(f"{began:.2f} {request_id} {request.status} {request.instance} after {time.monotonic() - began:.2f} s", file=log)
+        self._timeline.append(f"{began:.2f} {request_id} {request.status} {request.instance} after {time.monotonic() - began:.2f} s\n")
         return request
 
     async def load(self, rate: float, seconds: float, *methods: str, kind: str = "request") -> list[Request]:
