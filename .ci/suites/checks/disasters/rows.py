@@ -64,7 +64,7 @@ ROWS = [
         lambda stage: stage.drain(A.name), {B.name}, seconds=AT_ONCE, failures=0, prelude=lambda stage: stage.isolate(*WEST), consul=False),
     Row("6", "a zone with three of four instances vanishes",
         Layout([GATEWAY, V1, *(replace(node, zone="a") for node in (A, B, C)), replace(D, zone="b")]),
-        lambda stage: stage.vanish(*ABC), {D.name}, seconds=15, failures=8),
+        lambda stage: stage.vanish(*ABC), {D.name}, seconds=15, failures=8, costlier={"nginx": 30}),
     Row("7", "the quorum is lost, then an instance is killed", Layout([*THREE.nodes, V2, V3]),
         lambda stage: stage.kill(A.name, programs=("instance",)), BC, seconds=6, failures=1,
         prelude=lambda stage: stage.vanish(V1.name, V2.name), clients=ALL_CLIENTS),
