@@ -171,7 +171,7 @@ public final class Deletions {
         String names = lost.stream().limit(MAX_LOGGED).map(DeletedRecord::text).collect(Collectors.joining(", "));
         long unnamed = more + Math.max(0, lost.size() - MAX_LOGGED);
         LOG.warn(
-                "{} deleted from the store: {}{}; until the next compaction, this shows the old values: {}",
+                "{} deleted from the store: {}{}; no agent restores them, so define them again; until the next compaction, this shows the old values: {}",
                 first.kind().subject,
                 names,
                 unnamed == 0 ? "" : " and " + unnamed + " more",

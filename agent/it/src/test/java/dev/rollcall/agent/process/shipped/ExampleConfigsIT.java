@@ -97,6 +97,8 @@ class ExampleConfigsIT {
             agent.delete("site", "s1");
             Await.until(
                     "the deleted server gets no requests", () -> responses(port).equals(Set.of("two\n")));
+            agent.delete("site", "s2");
+            Await.until("nginx responds with 502", () -> responses(port).equals(Set.of("Bad Gateway\n")));
             nginx.signal("TERM");
         } finally {
             one.stop(0);
