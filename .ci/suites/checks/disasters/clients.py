@@ -11,7 +11,6 @@ from .layout import CHECKOUT, GRPC_PYTHON, HERE, JAVA
 from .network import Host
 
 EXAMPLES = CHECKOUT / "sidecar-examples"
-NGINX_RELOAD = "kill -HUP $(cat nginx.pid)"
 HAPROXY_RELOAD = re.findall(r"--exec '(.*)'", (EXAMPLES / "haproxy/haproxy.cfg.ftl").read_text())[0]
 # Caddy writes below the user's home directory otherwise.
 CADDY = ("env", "XDG_CONFIG_HOME=.", "XDG_DATA_HOME=.", "caddy", "run")
@@ -45,7 +44,7 @@ class Launcher:
         if self.follows:
             # The signal would end a program that has no handler yet.
             self.host.run("curl", "-sS", "--retry", "60", "--retry-delay", "1", "--retry-connrefused", f"http://127.0.0.1:{self.port}/")
-            self.host.start("nginx-template", *render, "--exec", NGINX_RELOAD)
+            self.host.start("nginx-template", *render, "--exec", f"kill -HUP {self.host.programs['nginx'].pid}")
 
     def haproxy(self) -> None:
         """A HAProxy that follows changes is a daemon, which ends with the PID namespace."""

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from disasters.clients import HAPROXY_RELOAD, NGINX_RELOAD, Launcher
+from disasters.clients import HAPROXY_RELOAD, Launcher
 from disasters.isolation import ROLLCALL, require
 from disasters.layout import CHECKOUT, GRPC_PYTHON
 from disasters.network import Host
@@ -70,7 +70,7 @@ GATEWAYS = {
     "envoy-example": shipped_envoy("sidecar-examples/envoy/envoy.yaml"),
     "envoy-compose": shipped_envoy("deploy/compose/envoy.yaml"),
     "nginx": Gateway("nginx", Launcher.nginx, "sidecar-examples/nginx/nginx.conf", limits=NGINX_LIMITS,
-                     reload=Reload("nginx.conf", "worker_shutdown_timeout", NGINX_RELOAD, "pgrep -P $(cat nginx.pid)")),
+                     reload=Reload("nginx.conf", "worker_shutdown_timeout", "kill -HUP $(cat nginx.pid)", "pgrep -P $(cat nginx.pid)")),
     "nginx-dns": Gateway("nginx", Launcher.nginx_by_dns, "sidecar-examples/nginx/dns.conf", limits=NGINX_LIMITS),
     "haproxy": Gateway("haproxy", Launcher.haproxy, "sidecar-examples/haproxy/haproxy.cfg.ftl",
                        reload=Reload("generated.cfg", "hard-stop-after", f"{HAPROXY_RELOAD} >>haproxy.log 2>&1", "cat haproxy.pid")),
