@@ -14,5 +14,5 @@ upstream web {
 }
 <#if !resilience>
 proxy_next_upstream off;
-map "$upstream_status $upstream_bytes_sent" $give_up { default 1; "504 0" 0; }
+map "$upstream_status $upstream_bytes_sent" $give_up { volatile; default 1; "504 0" 0; }
 </#if>

@@ -211,6 +211,21 @@ class GatewayFilesIT {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"sidecar-examples/nginx/nginx.conf", "sidecar-examples/nginx/dns.conf"})
+    void nginxRepeatsNoPostThatALaterRoundHasSent(String file) throws Exception {
+        List<Instance> doomed =
+                Stream.of(4, 6, 7).map(host -> instance(host, SUCCEED)).toList();
+        Instance last = instance(5, failing(request -> request.connection().close()));
+        startWithBothInstances(file);
+        doomed.forEach(Instance::stop);
+        assertEquals(Collections.nCopies(20, 502), statuses(20, "POST /web/fail"));
+        assertTrue(posts.get() > 0 && posts.get() <= 20, posts + " executions");
+
+        last.stop();
+        assertEquals(List.of(502), statuses(1, "GET /web/"));
+    }
+
+    @ParameterizedTest
     @MethodSource("envoyFiles")
     void envoyEjectsOneOfTwoInstancesForStatus500(String file) throws Exception {
         instance(4, failing(FAIL));
