@@ -4,6 +4,7 @@ import dev.rollcall.agent.api.http.BackendHealth;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.common.crowd.Crowd;
 import io.vertx.core.Future;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -40,9 +41,9 @@ interface AgentRole extends BackendHealth.Role {
      */
     Future<Long> dataAgeMs();
 
-    /** See {@link dev.rollcall.registry.port.KeyValue#spreadMs}. */
-    default long spreadMs() {
-        return 0;
+    /** Returns how many agents use the same store. A member is not paced by them. */
+    default Crowd crowd() {
+        return Crowd.NONE;
     }
 
     /** See {@link dev.rollcall.agent.join.MemberDiscovery#seenAs}. */

@@ -21,6 +21,7 @@ import dev.rollcall.agent.member.autopilot.AgentOffer;
 import dev.rollcall.agent.member.autopilot.MissingVote;
 import dev.rollcall.agent.member.membership.ReplacedAddresses;
 import dev.rollcall.agent.member.membership.StartupProgress;
+import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.storage.api.EtcdError;
@@ -440,8 +441,8 @@ final class AutoRole implements AgentRole {
     }
 
     @Override
-    public long spreadMs() {
-        return current().spreadMs();
+    public Crowd crowd() {
+        return current().crowd();
     }
 
     @Override

@@ -14,6 +14,7 @@ import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.join.MemberDiscovery;
 import dev.rollcall.agent.join.StoreGuard;
 import dev.rollcall.agent.join.UpstreamAddress;
+import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -89,8 +90,8 @@ record ClientRole(
     }
 
     @Override
-    public long spreadMs() {
-        return members.spreadMs();
+    public Crowd crowd() {
+        return members.crowd();
     }
 
     @Override

@@ -33,11 +33,13 @@ import dev.rollcall.agent.http.discovery.SiteRoutes;
 import dev.rollcall.agent.http.history.HistoryRoutes;
 import dev.rollcall.agent.join.ListOwner;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
+import dev.rollcall.agent.keyvalue.VoterQueue;
 import dev.rollcall.agent.runtime.RuntimeFiles;
 import dev.rollcall.agent.xds.XdsService;
 import dev.rollcall.common.heap.HeapPool;
 import dev.rollcall.common.heap.HeapPool.Part;
 import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.common.store.CatchUp;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
@@ -103,6 +105,7 @@ final class Discovery {
     private final KvRoutes consulKeys;
     private final List<Consumer<Router>> routes;
     private final List<LookupShortcut.Route> lookups = new ArrayList<>();
+    private final List<CatchUp> catchUps = new ArrayList<>();
     private final Vertx vertx;
 
     /** Created by its first call, so that other agents load none of its classes. */
@@ -142,11 +145,9 @@ final class Discovery {
         this.gate = new Gate(vertx, policy, ofAgent, metrics);
         this.capacity =
                 new RegistryCapacity(agentId, role::holdsStore, () -> registry().table());
-        KeyValue store = new EtcdKeyValue(new EtcdClient(vertx, capacity.guard(own)), role::dataAgeMs, role::spreadMs);
+        KeyValue store = store(vertx, capacity.guard(own), role);
         Backend ofLookups = users.lookups();
-        KeyValue lookups = ofLookups == null
-                ? store
-                : new EtcdKeyValue(new EtcdClient(vertx, ofLookups), role::dataAgeMs, role::spreadMs);
+        KeyValue lookups = ofLookups == null ? store : store(vertx, ofLookups, role);
         this.registry = registry(vertx, config, store, lookups);
         ofAgent.authentication().listen(enabled -> registry.services().setAgentUser(enabled ? ofAgent.name() : ""));
         registry.services().setNote(settings.statusNote());
@@ -186,6 +187,19 @@ final class Discovery {
                 agentId, host, table::directory, role::holdsStore, self, members::get, zone.listen(), zone.domain());
         this.routes = routes(config, role, info, blockingQueries, maxWaiting, new LimitMetrics(metrics));
         xdsMetrics(metrics);
+        metrics.gauge("rollcall_admission_wait_seconds", () -> queuedMs() / 1e3)
+                .help("For how long this agent has been waiting in the queue of its voter; 0 if it is not.");
+    }
+
+    private KeyValue store(Vertx vertx, Backend backend, AgentRole role) {
+        EtcdClient client = new EtcdClient(vertx, backend);
+        CatchUp catchUp = new CatchUp(client.loop(), new VoterQueue(client, role::holdsStore, role::crowd));
+        catchUps.add(catchUp);
+        return new EtcdKeyValue(client, role::dataAgeMs, catchUp);
+    }
+
+    private long queuedMs() {
+        return catchUps.stream().mapToLong(CatchUp::queuedMs).max().orElse(0);
     }
 
     /** Creates the HTTP adapters, and the metrics of all limits. */
@@ -221,7 +235,7 @@ final class Discovery {
         limits.capacity(table, capacity, role::holdsStore);
         limits.protection(table);
         limits.sites(table);
-        lookups.addAll(List.of(lists.lookup(), consul.lookup()));
+        lookups.addAll(List.of(operations.registration(), lists.lookup(), consul.lookup()));
         return List.of(
                 lists::mountOn,
                 historyRoutes::mountOn,

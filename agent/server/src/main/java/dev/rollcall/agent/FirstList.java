@@ -43,9 +43,10 @@ final class FirstList {
             over = true;
             return Future.succeededFuture();
         }
+        long pauseMs = Math.max(POLL_MS, (PROBE_WAIT_MS - remainingMs) / 4);
         return remainingMs <= 0
                 ? Future.failedFuture("this agent has not loaded the services yet")
-                : vertx.timer(POLL_MS).compose(due -> poll(remainingMs - POLL_MS));
+                : vertx.timer(pauseMs).compose(due -> poll(remainingMs - pauseMs));
     }
 
     /** Whether the store has refused the user of this agent, and a new login cannot help. */

@@ -223,6 +223,10 @@ record LimitMetrics(Metrics metrics) {
                 .help("Open lease keep-alive streams.");
         metrics.gauge("rollcall_stream_bytes", () -> backend.openStreams().reservedBytes())
                 .help("Memory of watches and of pending lease renewals.");
+        metrics.gauge("rollcall_admission_queue_agents", backend.admissions()::waiting)
+                .help("Agents that wait until this voter lets them catch up.");
+        metrics.counter("rollcall_admissions_total", backend.admissions()::admitted)
+                .help("Times that this voter has let an agent catch up.");
         metrics.gauge("rollcall_heavy_reads", backend::heavyReads).help("Running and queued large reads.");
         metrics.gauge("rollcall_heavy_read_bytes", backend::heavyReadBytes)
                 .help("Memory of large responses under construction.");

@@ -2,6 +2,7 @@ package dev.rollcall.agent;
 
 import dev.rollcall.agent.api.http.StoreErrors;
 import dev.rollcall.agent.base.net.LostNetwork;
+import dev.rollcall.common.store.NotAdmittedException;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -31,6 +32,9 @@ record OutageWatch(AgentRole role, EndpointTable table, LostNetwork network, Out
     }
 
     private String advice(Throwable failure) {
+        if (failure instanceof NotAdmittedException) {
+            return "this ends by itself, and leases are renewed meanwhile; if it lasts, give the voters more processors";
+        }
         EtcdException error = StoreErrors.of(failure);
         EtcdError known = error == null ? null : EtcdError.of(error);
         return known == null

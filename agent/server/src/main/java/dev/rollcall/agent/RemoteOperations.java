@@ -1,5 +1,6 @@
 package dev.rollcall.agent;
 
+import dev.rollcall.agent.api.http.LookupShortcut;
 import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.agent.base.net.HostResolver;
@@ -200,6 +201,10 @@ final class RemoteOperations {
 
     NodeList nodes() {
         return nodes;
+    }
+
+    LookupShortcut.Route registration() {
+        return instanceRoutes.registration();
     }
 
     void mountOn(Router router) {

@@ -1,5 +1,6 @@
 package dev.rollcall.image;
 
+import dev.rollcall.common.heap.HeapPool;
 import dev.rollcall.common.heap.PauseLimit;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
@@ -23,6 +24,11 @@ final class HeapSizer {
     /** A process without a collection for this long is at rest. */
     private static final long QUIET_MS = 5_000;
 
+    /** A start needs no collection with this much. */
+    private static final long START_YOUNG_BYTES = 8 * MemoryPlan.MIB;
+
+    private static final long MIN_GROWTH_BYTES = 16 << 10;
+
     /** A larger heap is not collected only to return memory, because requests would notice the pause. */
     private static final long SHRINKABLE_BYTES = 32 * MemoryPlan.MIB;
 
@@ -33,8 +39,7 @@ final class HeapSizer {
 
     private HeapSizer(MemoryPlan plan) {
         this.plan = plan;
-        // A start needs no collection with this much.
-        this.youngBytes = Math.max(plan.minYoung(), Math.min(plan.maxYoung(), 8 * MemoryPlan.MIB));
+        this.youngBytes = Math.max(plan.minYoung(), Math.min(plan.maxYoung(), START_YOUNG_BYTES));
     }
 
     static void start(MemoryPlan plan) {
@@ -52,9 +57,14 @@ final class HeapSizer {
         long seen = 0;
         while (true) {
             long start = System.nanoTime();
-            if (!awaitCollection(youngBytes > youngAtRest() ? QUIET_MS : 0)) {
+            long held = HeapPool.ofThisProcess().usedBytes();
+            boolean collected = awaitCollection(youngBytes > youngAtRest() ? QUIET_MS : 0);
+            // On a machine that is short of processors, a process that loads its data allocates as slowly as one at rest.
+            boolean loading = HeapPool.ofThisProcess().usedBytes() - held > Math.max(MIN_GROWTH_BYTES, held / 16);
+            boolean busy = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start) < BUSY_MS;
+            if (!collected && !loading) {
                 shrink();
-            } else if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start) < BUSY_MS) {
+            } else if (collected && (busy || (loading && youngBytes < START_YOUNG_BYTES))) {
                 youngBytes = Math.min(2 * youngBytes, plan.maxYoung());
             }
             if (fullCollections() > seen) {
@@ -72,9 +82,11 @@ final class HeapSizer {
     }
 
     private void shrink() {
+        // Decided first, because the next allocation in a smaller young generation would cause a collection of its own.
+        boolean collects = liveBytes < SHRINKABLE_BYTES && PauseLimit.ofThisProcess().allowsCollection();
         youngBytes = youngAtRest();
         apply();
-        if (liveBytes < SHRINKABLE_BYTES && PauseLimit.ofThisProcess().allowsCollection()) {
+        if (collects) {
             System.gc();
         }
         Libc.trimHeap(0);

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.election;
 
+import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.local.RenewedLease;
@@ -69,9 +70,9 @@ public final class RecorderElection {
 
     /** Bounds of the random time before this agent tries to become the recorder. */
     public record Delay(long minMs, long maxMs) {
-        /** @param spreadMs 0 at a member. Without it, a slow store gets three writes from each agent before they learn who has won */
-        long next(RandomGenerator random, long spreadMs) {
-            return random.nextLong(minMs + spreadMs, maxMs + 2 * spreadMs + 1);
+        /** Without the jitter of the crowd, a slow store gets three writes from each agent before they learn who has won. */
+        long next(RandomGenerator random, Crowd crowd) {
+            return random.nextLong(minMs + crowd.jitterMs(), maxMs + 2 * crowd.jitterMs() + 1);
         }
     }
 
@@ -172,8 +173,8 @@ public final class RecorderElection {
             resign();
         }
         loop.cancel(candidacyTimer);
-        long spreadMs = store.untimed().spreadMs();
-        candidacyTimer = pair == null ? loop.after(delay.next(loop.random(), spreadMs), this::stand) : -1;
+        Crowd crowd = store.untimed().pacing().crowd();
+        candidacyTimer = pair == null ? loop.after(delay.next(loop.random(), crowd), this::stand) : -1;
     }
 
     /** Whether this agent has no store while others have one. Those run all the time, and have to reach the external services. */

@@ -28,7 +28,7 @@ final class FleetCount {
     }
 
     void refreshIfDue() {
-        if (loop.monotonicMs() < nextMs || store.spreadMs() > 0) {
+        if (loop.monotonicMs() < nextMs || store.pacing().crowd().agents() > 0) {
             return;
         }
         var records =

@@ -1,8 +1,6 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.registry.mirror.StoreSource;
-import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -32,15 +30,21 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
     private final List<TrackedKey> previousKeys = new ArrayList<>();
     private TrackedKey instance;
     private TrackedKey endpoint;
-    private boolean loaded;
-    /** Whether the keys are taken to be absent, until the first transaction shows it. */
-    private boolean assumed;
-
+    private Knowledge knowledge = Knowledge.NONE;
     private boolean closed;
     private @Nullable KeyMirror<Change> mirror;
 
     /** The lease whose watch replaces the mirror; 0 for none. */
     private long watchedBy;
+
+    /** What is known about the keys. */
+    private enum Knowledge {
+        /** They have not been read since the start, the last change of id, or a sign of a restore. */
+        NONE,
+        /** They are taken to be absent, until the first transaction shows it. */
+        ASSUMED,
+        READ
+    }
 
     /** A key with its value at a revision. */
     static final class TrackedKey {
@@ -164,7 +168,7 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
             return false;
         }
         String endpointKey = InstanceRecord.endpointKey(service, id);
-        boolean started = mirror != null || watchedBy != 0 || assumed;
+        boolean started = mirror != null || watchedBy != 0 || isAssumed();
         shared.leases().watches.unsubscribe(this);
         if (started) {
             previousKeys.addAll(List.of(instance, endpoint));
@@ -173,7 +177,7 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
         }
         instance = new TrackedKey(instanceKey);
         endpoint = new TrackedKey(endpointKey);
-        loaded = false;
+        knowledge = Knowledge.NONE;
         if (started) {
             refresh();
         }
@@ -185,25 +189,26 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
         previousKeys.clear();
     }
 
-    /** Whether the keys have been read since the start, the last change of id, or a sign of a restore. */
+    /** Whether enough is known for a write. */
     boolean loaded() {
-        return loaded;
+        return knowledge != Knowledge.NONE;
     }
 
     boolean isAssumed() {
-        return assumed;
+        return knowledge == Knowledge.ASSUMED;
     }
 
     /** Starts without a read, for an instance that is probably new. The conditions of a write show whether it is. */
     void assumeAbsent() {
-        loaded = true;
-        assumed = true;
+        knowledge = Knowledge.ASSUMED;
         shared.leases().watches.subscribe(this);
     }
 
     /** Chooses how the keys are watched after a transaction at this revision, which has written or read them. */
     void confirm(long revision) {
-        if (!closed && !useLeaseWatch(revision) && (assumed || watchedBy != 0)) {
+        boolean withoutMirror = isAssumed() || watchedBy != 0;
+        knowledge = isAssumed() ? Knowledge.READ : knowledge;
+        if (!closed && !useLeaseWatch(revision) && withoutMirror) {
             KeyMirror<Change> created = newMirror();
             shared.watchStarts().add(() -> {
                 if (created == mirror && !closed) {
@@ -216,7 +221,7 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
     /** Returns false if the keys, which are known as of this revision, need a mirror. */
     private boolean useLeaseWatch(long revision) {
         long lease = commonLease();
-        if (!loaded || !shared.leases().watches.covers(this, lease, revision)) {
+        if (!loaded() || !shared.leases().watches.covers(this, lease, revision)) {
             return false;
         }
         stopWatching();
@@ -248,14 +253,13 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
         }
         mirror = null;
         watchedBy = 0;
-        assumed = false;
         trackedKeys().forEach(tracked -> tracked.duringList = null);
     }
 
-    /** Reads all keys immediately, and watches them. */
+    /** Reads all keys, and watches them. */
     void refresh() {
         if (!closed) {
-            loaded &= !assumed;
+            knowledge = isAssumed() ? Knowledge.NONE : knowledge;
             shared.leases().watches.subscribe(this);
             newMirror().start();
         }
@@ -263,12 +267,8 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
 
     private KeyMirror<Change> newMirror() {
         stopWatching();
-        StoreSource source = StoreSource.ofKeys(shared.store(), names());
-        // The audit of a lease finds the changes that the watch has missed.
-        mirror = (shared.origin() == InstanceOrigin.AGENT
-                        ? KeyMirror.ofAuditedKeys(shared.loop(), source, this, this::listed)
-                        : KeyMirror.ofKeys(shared.loop(), source, this, this::listed))
-                .retryingIn(shared.retries());
+        InstanceSource source = new InstanceSource(shared, names(), reconciler::whenIdle);
+        mirror = KeyMirror.ofKeys(shared.loop(), source, this, this::listed);
         return mirror;
     }
 
@@ -284,7 +284,7 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
             refresh();
         }
         if (changed) {
-            reconciler.reconcile();
+            reconciler.keysChanged();
         }
     }
 
@@ -301,7 +301,7 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
     public void failed(Throwable cause) {
         // The next list may come from a restored store.
         trackedKeys().forEach(tracked -> tracked.duringList = null);
-        if (!loaded) {
+        if (!loaded()) {
             reconciler.noteRefusal(cause);
         }
     }
@@ -323,12 +323,17 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
      * are listed again before the next write.
      */
     void applyReads(TxnResult result) {
-        if (trackedKeys().stream().anyMatch(trackedKey -> trackedKey.asOfRevision > result.revision())) {
-            loaded = false;
+        if (isKnownAfter(result.revision())) {
+            knowledge = Knowledge.NONE;
             refresh();
             return;
         }
         setAll(result.revision(), result.found());
+    }
+
+    /** Whether any key is known as of a later revision. */
+    boolean isKnownAfter(long revision) {
+        return trackedKeys().stream().anyMatch(trackedKey -> trackedKey.asOfRevision > revision);
     }
 
     /** Applied even if the revision is lower than before: then the store has been restored. */
@@ -340,10 +345,10 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
                 tracked.duringList = null;
             }
         }
-        if (loaded) {
+        if (loaded()) {
             reconciler.listedAgain();
         }
-        loaded = true;
+        knowledge = Knowledge.READ;
         useLeaseWatch(revision);
         reconciler.reconcile();
     }

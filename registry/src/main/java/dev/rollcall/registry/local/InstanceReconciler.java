@@ -54,9 +54,8 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     private final Backoff backoff;
     private AgentIdentity agent;
-    private boolean epochAdjusted;
-    /** Whether the earlier run has ended with a {@link Handover} of this instance. */
-    private boolean handedOver;
+    private EarlierRun earlierRun = EarlierRun.UNKNOWN;
+    private Progress progress = Progress.UNSETTLED;
 
     private RegistrationState state = RegistrationState.WAITING;
     private @Nullable Status loggedStatus;
@@ -65,14 +64,32 @@ final class InstanceReconciler implements SharedLease.Holder {
     private @Nullable InstanceRequest appliedRequest;
     private long adoptedRevision;
     private final List<Promise<Long>> waiters = new ArrayList<>(0);
-    /** Whether the last step has left nothing to do. */
-    private boolean settled;
-
+    private Runnable onIdle = () -> {};
     private long retryTimer = -1;
-    private boolean stopped;
-    private boolean stepRunning;
-    private boolean stepPending;
     private boolean overruleDue;
+
+    /** Where the steps stand. */
+    private enum Progress {
+        /** No step runs, and the last one has failed or has found the keys unknown. */
+        UNSETTLED,
+        STEP,
+        /** A step waits for its write, which the watch of the keys may report before the response arrives. */
+        WRITE,
+        /** A step runs, and something has changed since it began. */
+        STEP_AND_ANOTHER,
+        /** The last step has left nothing to do. */
+        SETTLED,
+        STOPPED
+    }
+
+    /** What the first read of the keys has shown about an earlier run of the agent. */
+    private enum EarlierRun {
+        UNKNOWN,
+        /** There was none, or it has left its record to expire. */
+        ENDED,
+        /** It has ended with a {@link Handover} of this instance. */
+        HANDED_OVER
+    }
 
     /** A further condition of a write is false. The keys are known, so only the back-off leads to another attempt. */
     private static final class SupersededException extends RuntimeException {
@@ -127,7 +144,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     /** See {@link LocalServices#awaitWritten}. */
     Future<Long> awaitWritten(long timeoutMs) {
-        if (settled) {
+        if (progress == Progress.SETTLED) {
             return Future.succeededFuture(storedRevision());
         }
         Promise<Long> waiter = Promise.promise();
@@ -165,8 +182,8 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     /** Stops the registration. When the future completes, the instance is deleted from the store, or will be soon. */
     Future<Void> stop() {
-        stopped = true;
         overrule();
+        progress = Progress.STOPPED;
         keys.close();
         loop.cancel(retryTimer);
         return leaveLeases(0);
@@ -198,51 +215,90 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     /** Runs changes of the desired state, and reconciles once after them. */
     void batch(Runnable changes) {
-        boolean running = stepRunning;
-        stepRunning = true;
+        boolean holds = !isInStep() && !isStopped();
+        if (holds) {
+            progress = Progress.STEP;
+        }
         changes.run();
-        stepRunning = running;
+        if (holds && !isStopped()) {
+            progress = Progress.UNSETTLED;
+        }
         reconcile();
     }
 
+    private boolean isInStep() {
+        return progress == Progress.STEP || progress == Progress.WRITE || progress == Progress.STEP_AND_ANOTHER;
+    }
+
+    private boolean isStopped() {
+        return progress == Progress.STOPPED;
+    }
+
+    private void stepAgain() {
+        progress = isInStep() ? Progress.STEP_AND_ANOTHER : progress;
+    }
+
+    /** Runs a task as soon as no step runs, in place of any earlier one that still waits. */
+    void whenIdle(Runnable task) {
+        if (isInStep()) {
+            onIdle = task;
+        } else {
+            task.run();
+        }
+    }
+
+    /** The watch has delivered a change of the keys. */
+    void keysChanged() {
+        if (progress != Progress.WRITE) {
+            reconcile();
+        }
+    }
+
     void reconcile() {
-        if (stopped) {
+        if (isStopped()) {
             return;
         }
         if (!overruleDue && !shared.isExternal()) {
             overruleDue = true;
             loop.after(OVERRULE_AFTER_MS, () -> {
                 overruleDue = false;
-                if (!stopped) {
+                if (!isStopped()) {
                     overrule();
                 }
             });
         }
-        if (stepRunning) {
-            stepPending = true;
+        if (isInStep()) {
+            stepAgain();
+        } else {
+            progress = Progress.STEP;
+            step().recover(this::leaveTraffic).onComplete(result -> stepEnded(result.cause()));
+        }
+    }
+
+    private void stepEnded(@Nullable Throwable failure) {
+        boolean again = progress == Progress.STEP_AND_ANOTHER && failure == null;
+        boolean settled = !again && failure == null && keys.loaded();
+        if (!isStopped()) {
+            progress = settled ? Progress.SETTLED : Progress.UNSETTLED;
+        }
+        if (again) {
+            reconcile();
             return;
         }
-        stepRunning = true;
-        settled = false;
-        step().recover(this::leaveTraffic).onComplete(result -> {
-            stepRunning = false;
-            if (result.failed()) {
-                stepPending = false;
-                retry(result.cause());
-            } else if (stepPending) {
-                stepPending = false;
-                reconcile();
-            } else if (keys.loaded()) {
-                settled = true;
-                endWaiters(waiter -> waiter.complete(storedRevision()));
-            }
-        });
+        Runnable idle = onIdle;
+        onIdle = () -> {};
+        idle.run();
+        if (failure != null) {
+            retry(failure);
+        } else if (settled) {
+            endWaiters(waiter -> waiter.complete(storedRevision()));
+        }
     }
 
     /** Tells the table of this agent the status of the instance, once the checks have decided it. */
     private void overrule() {
         if (desired.goal() == Goal.PRESENT || desired.goal() == Goal.ABSENT) {
-            shared.owner().overrule(desired.instance(agent), settled);
+            shared.owner().overrule(desired.instance(agent), progress == Progress.SETTLED);
         }
     }
 
@@ -251,7 +307,7 @@ final class InstanceReconciler implements SharedLease.Holder {
      * still deletes keys and renews leases. Fails with the refusal, so that the change is tried again.
      */
     private Future<Void> leaveTraffic(Throwable cause) {
-        if (!(cause instanceof KeyValueException refused && refused.isFull()) || stopped || !keys.loaded()) {
+        if (!(cause instanceof KeyValueException refused && refused.isFull()) || isStopped() || !keys.loaded()) {
             return Future.failedFuture(cause);
         }
         Instance wanted = desired.instance(agent);
@@ -338,7 +394,7 @@ final class InstanceReconciler implements SharedLease.Holder {
     }
 
     private Future<Void> step() {
-        if (stopped) {
+        if (isStopped()) {
             return Future.succeededFuture();
         }
         Instance wanted = desired.instance(agent);
@@ -355,7 +411,7 @@ final class InstanceReconciler implements SharedLease.Holder {
             return leaveSite();
         }
         Instance stored = storedInstance();
-        if (!epochAdjusted && !keys.isAssumed()) {
+        if (earlierRun == EarlierRun.UNKNOWN && !keys.isAssumed()) {
             adjustEpoch(stored);
             wanted = desired.instance(agent);
         }
@@ -434,6 +490,7 @@ final class InstanceReconciler implements SharedLease.Holder {
     private Future<Void> writeUnderLease(Instance wanted, @Nullable Instance stored) {
         Instance earlier =
                 stored != null && stored.agent().epoch() < agent.epoch() && stored.isEndpoint() ? stored : null;
+        boolean handedOver = earlierRun == EarlierRun.HANDED_OVER;
         // After a handover the checks continue with their statuses, so only a new one has to be awaited.
         Instance instance = earlier != null && (!handedOver || wanted.status() == Status.STARTING) ? earlier : wanted;
         if (shared.leases().handoverLease() != 0) {
@@ -469,7 +526,7 @@ final class InstanceReconciler implements SharedLease.Holder {
                     if (result.succeeded()) {
                         keys.instance().applyWrite(result.revision(), accepted, record.lease());
                     }
-                    stepPending = true;
+                    stepAgain();
                     return null;
                 });
     }
@@ -479,7 +536,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         List<Compare> unchanged = keys.unchanged();
         List<Compare> further = shared.conditions().get();
         List<Compare> all = Stream.concat(unchanged.stream(), further.stream()).toList();
-        return loop.timed(shared.store().txn(all, writes, keys.reads())).compose(result -> {
+        return shared.batches().txn(all, writes, keys.reads()).compose(result -> {
             if (result.succeeded()) {
                 return Future.succeededFuture(result);
             }
@@ -492,7 +549,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     private void updateKeys(Instance instance) {
         if (keys.follow(instance.service(), instance.id())) {
-            epochAdjusted = false;
+            earlierRun = EarlierRun.UNKNOWN;
         }
     }
 
@@ -501,15 +558,16 @@ final class InstanceReconciler implements SharedLease.Holder {
      * the clock has been set back since. A higher epoch that appears later belongs to a newer run.
      */
     private void adjustEpoch(@Nullable Instance stored) {
-        epochAdjusted = true;
+        earlierRun = EarlierRun.ENDED;
         if (stored == null && shared.isExternal()) {
             desired.foundDeleted();
         } else if (stored != null && shared.isExternal() && owns(stored)) {
             desired.found(stored, false);
         } else if (stored != null && !shared.isExternal()) {
             if (agent.id().equals(stored.agent().id())) {
-                handedOver = InstanceRecord.isHandedOver(
+                boolean handedOver = InstanceRecord.isHandedOver(
                         Objects.requireNonNull(keys.instance().pair()).value());
+                earlierRun = handedOver ? EarlierRun.HANDED_OVER : EarlierRun.ENDED;
                 desired.found(stored, handedOver);
             }
             agent = agent.after(stored.agent());
@@ -536,7 +594,9 @@ final class InstanceReconciler implements SharedLease.Holder {
             markRegistered(instance);
             return Future.succeededFuture();
         }
+        progress = progress == Progress.STEP ? Progress.WRITE : progress;
         return txn(writes).transform(result -> {
+            progress = progress == Progress.WRITE ? Progress.STEP : progress;
             if (result.failed()) {
                 return writeFailed(lease, leaseId, result.cause());
             }
@@ -544,10 +604,11 @@ final class InstanceReconciler implements SharedLease.Holder {
             if (result.result().succeeded()) {
                 keys.instance().applyWrite(revision, record, leaseId);
                 keys.endpoint().applyWrite(revision, endpoint, leaseId);
-                epochAdjusted = true;
+                earlierRun = earlierRun == EarlierRun.UNKNOWN ? EarlierRun.ENDED : earlierRun;
                 markRegistered(instance);
-            } else {
-                stepPending = true;
+            }
+            if (!result.result().succeeded() || keys.isKnownAfter(revision)) {
+                stepAgain();
             }
             keys.confirm(revision);
             return Future.succeededFuture();
@@ -647,7 +708,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     @Override
     public void compare(long lease, Set<String> attached) {
-        if (!stepRunning && !keys.agreeWith(lease, attached)) {
+        if (!isInStep() && !keys.agreeWith(lease, attached)) {
             keys.refresh();
         }
     }

@@ -90,7 +90,7 @@ final class LeaseWatches {
             this.lease = lease;
             this.id = lease.id();
             LeaseSource source = new LeaseSource(store, id, state -> latest = state);
-            this.mirror = KeyMirror.ofAuditedKeys(loop, source, this, (revision, none) -> verify(revision));
+            this.mirror = KeyMirror.ofKeys(loop, source, this, (revision, none) -> verify(revision));
         }
 
         private void verify(long revision) {

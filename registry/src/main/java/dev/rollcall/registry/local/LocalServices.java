@@ -1,6 +1,5 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.common.store.RetryQueue;
 import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.ProbeProblems;
@@ -100,8 +99,7 @@ public final class LocalServices {
                 new SharedLease.Pool(loop, store),
                 List::of,
                 new WatchStarts(loop),
-                // The lists and leases of all agents come first. No write depends on these watches.
-                new RetryQueue(loop, () -> store.spreadMs() * 3 / 2),
+                new TxnBatches(loop, store),
                 newProbes.apply(loop),
                 agent,
                 new HostAddresses(),

@@ -34,7 +34,7 @@ final class Namesakes {
     private void lookLater(int looks) {
         shared.loop().cancel(timer);
         if (looks > 0) {
-            timer = shared.loop().after(DELAY_MS + shared.store().spreadMs(), () -> look(looks));
+            timer = shared.loop().after(DELAY_MS + shared.crowd().jitterMs(), () -> look(looks));
         }
     }
 

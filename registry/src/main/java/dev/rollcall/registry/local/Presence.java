@@ -15,7 +15,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apiguardian.api.API;
@@ -43,7 +42,6 @@ public final class Presence {
     private final String key;
     private final Backoff backoff;
     private final FleetCount fleet;
-    private final AtomicBoolean due = new AtomicBoolean();
     private final SharedLease.Holder holder = new Holder();
 
     private @Nullable SharedLease lease;
@@ -56,6 +54,8 @@ public final class Presence {
     private boolean warnedOfNat;
     private long writtenRevision;
     private long notBeforeNanos;
+    private long timer = -1;
+    private long dueNanos;
     private boolean started;
     private boolean stopped;
     private boolean denied;
@@ -86,8 +86,11 @@ public final class Presence {
                 started = true;
                 local.handover().awaitAgentRecord(() -> denied || !written.isEmpty());
                 local.registrations().onChange(this::changed);
-                table.uses().onNew(this::changed);
+                table.uses().onNew(this::usesChanged);
                 expireUses();
+                if (local.handover().isInherited()) {
+                    changed(); // the handover ends with this write
+                }
             }
         });
     }
@@ -168,23 +171,34 @@ public final class Presence {
     private void expireUses() {
         if (!stopped) {
             fleet.refreshIfDue();
-            table.expireUses().onComplete(done -> changed());
+            table.expireUses().onComplete(done -> usesChanged());
             loop.after(EXPIRE_USES_MS, this::expireUses);
         }
     }
 
+    /** With thousands of agents, their instances and lists come first. */
     private void changed() {
-        if (due.compareAndSet(false, true)) {
-            loop.run(() -> {
-                long waitMs = Math.max(FIRST_DELAY_MS, TimeUnit.NANOSECONDS.toMillis(notBeforeNanos - loop.nanoTime()));
-                // With thousands of agents, their instances and lists come first.
-                loop.after(waitMs + loop.random().nextLong(shared.store().spreadMs() + 1), this::write);
-            });
+        loop.run(() -> writeWithin(shared.crowd().jitterMs()));
+    }
+
+    /** Only people read the services in use, so many agents take longer to report them, and need fewer writes. */
+    private void usesChanged() {
+        loop.run(() -> writeWithin(shared.crowd().routineMs()));
+    }
+
+    private void writeWithin(long jitterMs) {
+        long nowNanos = loop.nanoTime();
+        long waitMs = Math.max(FIRST_DELAY_MS, TimeUnit.NANOSECONDS.toMillis(notBeforeNanos - nowNanos));
+        if (timer == -1 || TimeUnit.NANOSECONDS.toMillis(dueNanos - nowNanos) > waitMs + jitterMs) {
+            long delayMs = waitMs + loop.random().nextLong(jitterMs + 1);
+            loop.cancel(timer);
+            dueNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(delayMs);
+            timer = loop.after(delayMs, this::write);
         }
     }
 
     private void write() {
-        due.set(false);
+        timer = -1;
         if (stopped) {
             return;
         }

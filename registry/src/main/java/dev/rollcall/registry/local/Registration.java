@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.common.store.RetryQueue;
+import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.check.HealthChecks;
 import dev.rollcall.registry.check.Probes;
@@ -128,7 +128,7 @@ final class Registration {
             SharedLease.Pool leases,
             Supplier<List<Compare>> conditions,
             WatchStarts watchStarts,
-            RetryQueue retries,
+            TxnBatches batches,
             Probes probes,
             AgentIdentity agent,
             HostAddresses addresses,
@@ -144,13 +144,17 @@ final class Registration {
                     leases,
                     fence,
                     watchStarts,
-                    retries,
+                    batches,
                     probes,
                     node,
                     ofNode,
                     user,
                     site,
                     checker);
+        }
+
+        Crowd crowd() {
+            return store.pacing().crowd();
         }
 
         /** See {@link SiteGuard#refusal}. External services belong to the cluster, whichever agent checks them. */

@@ -52,7 +52,7 @@ public final class RenewedLease {
 
     /** Requests a lease. */
     public Future<Void> grant(int ttlSeconds) {
-        return loop.timed(store.grant(ttlSeconds)).map(grant -> {
+        return loop.timed(store.pacing(), store.grant(ttlSeconds)).map(grant -> {
             long granted = grant.leaseId();
             detach();
             id = granted;

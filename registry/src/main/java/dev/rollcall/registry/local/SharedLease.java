@@ -1,9 +1,11 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.common.store.Pacing;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -129,14 +131,20 @@ final class SharedLease {
         return holders.stream().mapToLong(holder -> holder.digest(lease.id())).sum();
     }
 
-    /** Requests the lease, unless another holder has done so. */
+    /** Requests the lease as soon as the agent is admitted, unless another holder has done so. */
     Future<Void> grant() {
         if (granted.isComplete()) {
-            granted = lease.grant(ttlSeconds).compose(ignored -> {
-                auditWithin(AUDIT_INTERVAL_MS);
-                grantedId = lease.id();
-                return holders.isEmpty() ? lease.revoke() : pool.watches.open(this);
-            });
+            Promise<Void> admitted = Promise.promise();
+            Pacing.Ticket ticket =
+                    pool.store.pacing().begin(new Pacing.Work(() -> loop.run(admitted::complete), delay -> {}));
+            granted = admitted.future()
+                    .compose(now -> lease.grant(ttlSeconds))
+                    .compose(ignored -> {
+                        auditWithin(AUDIT_INTERVAL_MS);
+                        grantedId = lease.id();
+                        return holders.isEmpty() ? lease.revoke() : pool.watches.open(this);
+                    })
+                    .onComplete(done -> ticket.close());
         }
         return granted;
     }

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.sites;
 
+import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.election.RecorderElection;
 import dev.rollcall.registry.loop.EventLoopExecutor;
@@ -107,17 +108,20 @@ final class SiteImporter {
         } else if (session != null) {
             session.tick();
         } else if (loop.monotonicMs() >= nextTrialMs) {
-            nextTrialMs = loop.monotonicMs() + TRIAL_MS + shared.store.untimed().spreadMs();
+            nextTrialMs = loop.monotonicMs() + TRIAL_MS + crowd().jitterMs();
             standBy(link);
         }
     }
 
-    private void standBy(SiteLink defined) {
+    private Crowd crowd() {
+        return shared.store.untimed().pacing().crowd();
+    }
 
+    private void standBy(SiteLink defined) {
         if (election == null) {
             election = new RecorderElection(
                     loop, shared.store.untimed(), SiteDirectory.IMPORTERS + site, shared.options.agent(), DELAY);
-            election.preferMembers(() -> shared.store.untimed().spreadMs() == 0, () -> Future.succeededFuture(false));
+            election.preferMembers(() -> crowd().isSmall(), () -> Future.succeededFuture(false));
             election.addDuty(this::setElected, () -> setElected(null));
             election.start();
         } else if (isUnreadable()) {

@@ -201,11 +201,13 @@ class HistoryTest {
 
     @Test
     void clientAgentOfACrowdedStoreLeavesTheElectionToASlowMember() {
+        InMemoryKeyValue ofMany = new InMemoryKeyValue(vertx);
+        ofMany.crowded(5_000);
         KeyValue crowded = (KeyValue) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {KeyValue.class},
                 (proxy, method, arguments) ->
-                        method.getName().equals("spreadMs") ? (Object) 3_600_000L : method.invoke(store, arguments));
+                        method.getName().equals("pacing") ? ofMany.pacing() : method.invoke(store, arguments));
         Records.put(store, "orders", "o1");
         History client = new History(
                 new EventLoopExecutor(vertx), crowded, "c", new Delay(0, 1), new Limits(100, CHECK_MS), () -> 0);

@@ -97,6 +97,15 @@ class ManyServicesTest {
     }
 
     @Test
+    void restartReadsAndWritesAllInstancesTogether() throws IOException {
+        watchLeases();
+        calls.clear();
+        restart();
+        clock.advance(ofSeconds(1));
+        assertEquals(List.of("txn", "grant", "leaseState", "watchLease", "txn"), calls);
+    }
+
+    @Test
     void reconnectCostsTheSameWithMoreServices() throws IOException {
         watchLeases();
         value(services.report("web", "i1", "ttl", Status.CRITICAL, ""));
@@ -361,7 +370,9 @@ class ManyServicesTest {
     private void start() {
         KeyValue counted = (KeyValue) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {KeyValue.class}, (proxy, method, arguments) -> {
-                    calls.add(method.getName());
+                    if (!method.getName().equals("pacing")) {
+                        calls.add(method.getName());
+                    }
                     return method.invoke(store, arguments);
                 });
         // A table on a real event loop would continue the operations that wait for it on a second thread.

@@ -51,7 +51,7 @@ final class Agent {
         process = new SimulatedProcess(world.events, world.random.split(), invariants::check);
         link = new StoreLink(world.events, world.random.split(), world.store, process, host::writing);
         EventLoopExecutor loop = new EventLoopExecutor(world.vertx, process);
-        KeyValue store = link.keyValue();
+        KeyValue store = link.keyValue(world.vertx);
         table = EndpointTable.withProtection(loop, store, this::probes);
         onDemand = !host.member && world.random.nextBoolean();
         table.onDemand(new OnDemand(() -> onDemand, true, Set.of(), null));

@@ -60,7 +60,7 @@ class ImportSimulatorTest {
 
     private final class Replica extends Node implements Importer.Source {
         final Importer importer =
-                new Importer(loop, link.keyValue(), new Importer.Options("k8s", "replica", EXPIRY), this);
+                new Importer(loop, link.keyValue(loop.vertx()), new Importer.Options("k8s", "replica", EXPIRY), this);
         final Map<String, String> problems = new HashMap<>();
         String identity = "first";
         boolean current;
@@ -132,7 +132,7 @@ class ImportSimulatorTest {
 
     private AbandonedImports begin(int instances) {
         Node voter = new Node();
-        AbandonedImports abandoned = new AbandonedImports(voter.loop, voter.link.keyValue());
+        AbandonedImports abandoned = new AbandonedImports(voter.loop, voter.link.keyValue(voter.loop.vertx()));
         abandoned.start();
         IntStream.rangeClosed(1, instances).forEach(number -> set("orders", number, Status.PASSING));
         new Replica().connect();

@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
@@ -23,22 +24,35 @@ public final class SeedRun implements LongConsumer {
     }
 
     static Simulation.Outcome run(long seed) {
+        return withVertx(vertx -> {
+            try {
+                return run(seed, vertx);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+    }
+
+    private static Simulation.Outcome run(long seed, Vertx vertx) throws IOException {
+        Path directory = Files.isWritable(MEMORY)
+                ? Files.createTempDirectory(MEMORY, "discovery")
+                : Files.createTempDirectory("discovery");
+        try {
+            new Disasters(seed, vertx).run();
+            return new Simulation(seed, vertx, directory).run();
+        } finally {
+            delete(directory);
+        }
+    }
+
+    /** Runs a simulation with the agents' logs turned off. */
+    static <T> T withVertx(Function<Vertx, T> simulation) {
         Logger log = (Logger) LoggerFactory.getLogger("dev.rollcall");
         Level level = log.getLevel();
         log.setLevel(Boolean.getBoolean("sim.log") ? Level.DEBUG : Level.OFF);
         Vertx vertx = Vertx.vertx();
         try {
-            Path directory = Files.isWritable(MEMORY)
-                    ? Files.createTempDirectory(MEMORY, "discovery")
-                    : Files.createTempDirectory("discovery");
-            try {
-                new Disasters(seed, vertx).run();
-                return new Simulation(seed, vertx, directory).run();
-            } finally {
-                delete(directory);
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            return simulation.apply(vertx);
         } finally {
             vertx.close().await();
             log.setLevel(level);

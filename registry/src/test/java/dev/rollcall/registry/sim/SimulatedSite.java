@@ -89,7 +89,7 @@ final class SimulatedSite {
         final SimulatedProcess process = new SimulatedProcess(events, random.split(), () -> {});
         final StoreLink link = new StoreLink(events, random.split(), store, process, put -> {});
         final EventLoopExecutor loop = new EventLoopExecutor(vertx, process);
-        final EndpointTable table = newTable(link.keyValue());
+        final EndpointTable table = newTable(link.keyValue(loop.vertx()));
         final Map<StoreLink, String> connections = new LinkedHashMap<>();
         final SiteImporters importers;
         final boolean voter;
@@ -104,7 +104,7 @@ final class SimulatedSite {
             table.onDemand(scope).sites().configure(name, siteBytes, scope);
             importers = new SiteImporters(
                     loop,
-                    link.keyValue(),
+                    link.keyValue(loop.vertx()),
                     table,
                     new SiteImporters.Options(id, () -> voter, this::connect, this::newTable, bytesPerHour));
             table.start();
@@ -137,7 +137,9 @@ final class SimulatedSite {
             wan.setListTime(listMs);
             wan.setCut(withoutRoute || cut.contains(site));
             return Future.succeededFuture(new SiteImporters.Connection(
-                    wan.keyValue(), one -> !one.address().startsWith("127."), () -> connections.remove(wan)));
+                    wan.keyValue(loop.vertx()),
+                    one -> !one.address().startsWith("127."),
+                    () -> connections.remove(wan)));
         }
 
         void applyCuts() {

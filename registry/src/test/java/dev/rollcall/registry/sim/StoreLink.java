@@ -1,5 +1,9 @@
 package dev.rollcall.registry.sim;
 
+import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.common.store.CatchUp;
+import dev.rollcall.common.store.Pacing;
+import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Grant;
 import dev.rollcall.registry.port.KeyValue.Put;
@@ -8,6 +12,7 @@ import dev.rollcall.registry.port.KeyValue.WatchHandler;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -25,6 +30,8 @@ final class StoreLink {
     /** Time after which a connection notices that its peer is unreachable. */
     private static final long KEEPALIVE_MS = 8_000;
 
+    private static final long MAX_QUEUE_MS = 3_000;
+    private static final int UNKNOWN = 2;
     private static final int UNAVAILABLE = 14;
 
     private final Events events;
@@ -53,12 +60,16 @@ final class StoreLink {
         this.onPut = onPut;
     }
 
-    KeyValue keyValue() {
+    KeyValue keyValue(Vertx vertx) {
+        Pacing pacing = new CatchUp(new EventLoopExecutor(vertx, process), new Queue());
         return proxy(KeyValue.class, (link, method, arguments) -> {
+            if (method.getName().equals("pacing")) {
+                return pacing;
+            }
             if (method.getName().equals("scan")) {
                 sendEmptyPages(arguments[2]);
             }
-            if (List.of("scan", "spreadMs", "onConfirmed").contains(method.getName())) {
+            if (List.of("scan", "onConfirmed").contains(method.getName())) {
                 return InvocationHandler.invokeDefault(link, method, arguments);
             }
             if (method.getReturnType() == Watch.class) {
@@ -144,15 +155,44 @@ final class StoreLink {
         return new KeyValueException(UNAVAILABLE, "the connection is lost");
     }
 
-    private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+    static <T> T proxy(Class<T> type, InvocationHandler handler) {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
-    private static Object invoke(Object target, Method method, Object[] arguments) {
+    static Object invoke(Object target, Method method, Object[] arguments) {
         try {
             return method.invoke(target, arguments);
         } catch (InvocationTargetException | IllegalAccessException e) {
             throw new AssertionError(method.getName() + " failed", e.getCause());
+        }
+    }
+
+    /** The queue of a voter, in which other agents are sometimes ahead. Like etcd, a store without an id has none. */
+    private final class Queue implements CatchUp.Store {
+        @Override
+        public Pacing.Ticket ask(CatchUp.Answers answers) {
+            long waitMs = random.nextInt(10) == 0 ? random.nextLong(MAX_QUEUE_MS) : 0;
+            process.deliver(delayMs(), () -> {
+                if (cut || store.isDown()) {
+                    process.deliver(cut ? random.nextLong(KEEPALIVE_MS) : 0, () -> answers.ended(unavailable()));
+                } else if (store.keys.isIdentified()) {
+                    answers.queued();
+                    process.deliver(waitMs, answers::admitted);
+                } else {
+                    answers.ended(new KeyValueException(UNKNOWN, "mvcc: watcher range is empty"));
+                }
+            });
+            return Pacing.Ticket.NONE;
+        }
+
+        @Override
+        public boolean isOutage(Throwable cause) {
+            return KeyValueException.isOutage(cause);
+        }
+
+        @Override
+        public Crowd crowd() {
+            return Crowd.NONE;
         }
     }
 

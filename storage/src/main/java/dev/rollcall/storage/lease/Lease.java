@@ -32,10 +32,8 @@ final class Lease {
 
     boolean expiring;
 
-    /** Whether {@link ReturningAgents} holds the lease, and whether it still waits for a renewal. */
-    boolean awaited;
-
-    boolean missing;
+    /** Whether the lease is of an earlier term, and has not been renewed in this one. */
+    boolean inherited;
 
     Lease(LeaseRow row) {
         id = row.id();

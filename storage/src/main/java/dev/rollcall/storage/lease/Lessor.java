@@ -1,5 +1,7 @@
 package dev.rollcall.storage.lease;
 
+import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.common.crowd.ReturningAgents;
 import dev.rollcall.storage.row.LeaseRow;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -29,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Lessor {
     public static final int TICKS_PER_SECOND = 100;
+    private static final long TICK_MS = 1_000 / TICKS_PER_SECOND;
+
     /** Result of {@link #renew}: there is no such lease. */
     public static final long UNKNOWN = 0;
     /** Result of {@link #renew}: the lease is being revoked. Respond when the outcome is known. */
@@ -64,10 +68,7 @@ public final class Lessor {
     private long electedAt;
     private List<Lease> inFlight = List.of();
     private long now;
-    /** The last time of an outage. The start of this member counts as one, because all voters may have restarted. */
-    private long outageAt;
-
-    private ReturningAgents agents = new ReturningAgents(0, 0);
+    private ReturningAgents agents = new ReturningAgents();
     private long term;
     /** Keys that may expire now; negative after a lease with more keys than allowed. */
     private int allowance;
@@ -78,8 +79,7 @@ public final class Lessor {
 
     /**
      * Starts a timer with the full TTL for every lease. Called when this member is the leader and has applied the no-op
-     * entry of its term. If many leases would expire together, later ones are delayed; see also {@link
-     * ReturningAgents}.
+     * entry of its term. If many leases would expire together, later ones are delayed.
      */
     public void becomeLeader(long leaderTerm) {
         resign();
@@ -110,7 +110,7 @@ public final class Lessor {
         Lease lease = leading() ? table.find(leaseId) : null;
         if (lease != null && lease.leadership != leadership) {
             startTimer(lease, deadline(electedAt, slots.take(lease.ttlSeconds)));
-            agents.add(lease);
+            lease.inherited = true;
         }
         return lease;
     }
@@ -118,16 +118,16 @@ public final class Lessor {
     /** Stops all timers. Called when this member is no longer the leader. */
     public void resign() {
         term = 0;
-        agents = new ReturningAgents(now, outageAt);
+        agents = new ReturningAgents();
         firstUntimed = null;
         slots.clear();
         queue.clear();
         inFlight = List.of();
     }
 
-    /** Notes that the cluster is out of service now, so that its agents may return slowly. */
-    public void noteOutage() {
-        outageAt = now;
+    /** Notes that agents wait for a voter, which delays the expiry of instances; see {@link ReturningAgents}. */
+    public void agentsWaiting() {
+        agents.waiting(now * TICK_MS);
     }
 
     public boolean leading() {
@@ -156,7 +156,10 @@ public final class Lessor {
             return EXPIRING;
         }
         lease.deadline = Math.max(lease.deadline, deadline(now, lease.ttlSeconds));
-        agents.renewed(lease, now);
+        if (lease.inherited && lease.instanceCount > 0) {
+            agents.returned(now * TICK_MS, electedAt * TICK_MS, lease.ttlSeconds * 1_000);
+        }
+        lease.inherited = false;
         table.counts().renew();
         return lease.ttlSeconds;
     }
@@ -210,8 +213,10 @@ public final class Lessor {
     private @Nullable Lease nextDue() {
         while (!queue.isEmpty() && queue.first().queuedAt <= now) {
             Lease first = queue.first();
-            if (first.deadline <= now && agents.holds(first, now)) {
-                first.deadline = now + TICKS_PER_SECOND;
+            if (first.deadline <= now && first.instanceCount > 0) {
+                Crowd crowd = new Crowd(table.countWithInstances());
+                long earliestMs = agents.earliestExpiryMs(first.ttlSeconds * 1_000, crowd);
+                first.deadline = Math.max(first.deadline, earliestMs / TICK_MS);
             }
             if (first.deadline <= now) {
                 return first;
@@ -248,13 +253,13 @@ public final class Lessor {
         Lease removed = timed(leaseId);
         if (removed != null) {
             queue.remove(removed);
-            agents.ended(removed);
         }
     }
 
     private void startTimer(Lease lease, long deadline) {
         lease.leadership = leadership;
         lease.expiring = false;
+        lease.inherited = false;
         lease.deadline = deadline;
         lease.queuedAt = deadline;
         queue.add(lease);

@@ -44,22 +44,36 @@ class LessorTest {
     }
 
     @Test
-    void instancesWaitForAgentsThatReturnSlowlyAfterAnOutage() {
+    void instancesExpireOneTtlAfterTheQueuesAreEmpty() {
         agents(1_001);
         grant(2_000, 2);
         lessor.becomeLeader(5);
-        assertEquals(List.of(2_000L), ticks(30 * SECOND), "only the lease without instances");
+        lessor.agentsWaiting();
+        assertEquals(List.of(2_000L), ticks(3 * SECOND), "only the lease without instances");
         lessor.revoked(2_000);
         table.remove(2_000);
         lessor.expiryDone();
+        for (int second = 0; second < 30; second++) {
+            assertEquals(List.of(), ticks(SECOND));
+            lessor.agentsWaiting();
+        }
 
+        assertEquals(List.of(), ticks(10 * SECOND - 1));
+        assertEquals(LeaseExpiry.MAX_LEASES, ticks(1).size());
+    }
+
+    @Test
+    void agentsThatRenewLateAfterAnElectionCountAsWaiting() {
+        agents(1_001);
+        lessor.becomeLeader(5);
+        ticks(6 * SECOND);
         for (long id = 1; id <= 1_000; id++) {
             assertEquals(10, lessor.renew(id));
-            assertEquals(List.of(), ticks(2));
+            assertEquals(List.of(), ticks(3));
         }
-        assertEquals(List.of(), ticks(40 * SECOND));
+        assertEquals(List.of(), ticks(5 * SECOND));
         LongStream.rangeClosed(1, 1_000).forEach(lessor::renew);
-        assertEquals(List.of(1_001L), ticks(7 * SECOND));
+        assertEquals(List.of(1_001L), ticks(5 * SECOND));
     }
 
     @Test
@@ -75,18 +89,15 @@ class LessorTest {
     }
 
     @Test
-    void agentsThatNeverReturnAreAwaitedForALimitedTime() {
+    void queueThatNeverEmptiesDelaysInstancesForALimitedTime() {
         agents(250);
         lessor.becomeLeader(5);
-        assertEquals(List.of(), ticks(25 * SECOND));
+        for (int second = 0; second < 24; second++) {
+            lessor.agentsWaiting();
+            assertEquals(List.of(), ticks(SECOND));
+        }
+        lessor.agentsWaiting();
         assertEquals(250, ticks(SECOND).size());
-    }
-
-    @Test
-    void fewAgentsAreNotAwaited() {
-        agents(ReturningAgents.MIN_LEASES - 1);
-        lessor.becomeLeader(5);
-        assertEquals(ReturningAgents.MIN_LEASES - 1, ticks(10 * SECOND + 1).size());
     }
 
     private void agents(int count) {

@@ -8,9 +8,11 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.EtcdSource;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.RangeBatches;
 import dev.rollcall.agent.client.RangeScan;
 import dev.rollcall.common.store.HistoryLostException;
 import dev.rollcall.common.store.KeySource;
+import dev.rollcall.common.store.Pacing;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
@@ -24,7 +26,6 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Implements the registry's {@link KeyValue} port with an etcd client, of the local member or of an upstream. */
@@ -32,12 +33,12 @@ public final class EtcdKeyValue implements KeyValue {
 
     private final EtcdClient client;
     private final Supplier<Future<Long>> dataAgeMs;
-    private final LongSupplier spreadMs;
-    private final SampleBatches samples;
+    private final Pacing pacing;
+    private final RangeBatches batches;
 
     /** Creates a store that does not know the age of its data, so that {@link #listStale} always fails. */
     public EtcdKeyValue(EtcdClient client) {
-        this(client, () -> Future.failedFuture("the age of the data is unknown"), () -> 0);
+        this(client, () -> Future.failedFuture("the age of the data is unknown"), Pacing.NONE);
     }
 
     /**
@@ -45,11 +46,11 @@ public final class EtcdKeyValue implements KeyValue {
      *
      * @param dataAgeMs returns how long ago the serving member was last known to have all acknowledged writes; fails if that
      *     is unknown
-     * @param spreadMs see {@link #spreadMs}
+     * @param pacing see {@link VoterQueue}
      */
-    public EtcdKeyValue(EtcdClient client, Supplier<Future<Long>> dataAgeMs, LongSupplier spreadMs) {
-        this.spreadMs = spreadMs;
-        this.samples = new SampleBatches(client);
+    public EtcdKeyValue(EtcdClient client, Supplier<Future<Long>> dataAgeMs, Pacing pacing) {
+        this.pacing = pacing;
+        this.batches = new RangeBatches(client);
         this.client = client;
         this.dataAgeMs = dataAgeMs;
     }
@@ -70,7 +71,7 @@ public final class EtcdKeyValue implements KeyValue {
     @Override
     public Future<Scan> scan(String prefix, boolean stale, Consumer<List<Pair>> pages) {
         Future<Long> age = stale ? dataAgeMs.get() : Future.succeededFuture(0L);
-        return translated(age.compose(ageMs -> new RangeScan(client, true)
+        return translated(age.compose(ageMs -> RangeScan.ofMirrors(client, batches)
                 .all(withPrefix(prefix), stale, page -> pages.accept(KeyValueMessages.pairs(page)))
                 .map(revision -> new Scan(revision, ageMs))));
     }
@@ -81,7 +82,7 @@ public final class EtcdKeyValue implements KeyValue {
         RangeRequest request = StoreIds.ask(KeyValueMessages.range(range).toBuilder())
                 .setMinModRevision(minModRevision)
                 .build();
-        return translated(samples.read(request)
+        return translated(batches.read(request)
                 .map(KeyValueMessages::sample)
                 .recover(cause ->
                         Future.failedFuture(RangeScan.isTooLarge(cause) ? EtcdError.COMPACTED.exception() : cause)));
@@ -110,8 +111,8 @@ public final class EtcdKeyValue implements KeyValue {
     }
 
     @Override
-    public long spreadMs() {
-        return spreadMs.getAsLong();
+    public Pacing pacing() {
+        return pacing;
     }
 
     @Override
@@ -197,7 +198,7 @@ public final class EtcdKeyValue implements KeyValue {
         return result.recover(cause -> Future.failedFuture(translate(cause)));
     }
 
-    private static Throwable translate(Throwable cause) {
+    static Throwable translate(Throwable cause) {
         if (cause instanceof EtcdException error) {
             // A store that is busy has the same code as one that is full.
             int code = EtcdError.TOO_MANY_REQUESTS.matches(error) ? GrpcStatus.UNAVAILABLE : error.code();

@@ -33,12 +33,13 @@ final class KeyValueMessages {
 
     /** Reverses {@link #keyText}. */
     private static ByteString keyBytes(String key) {
-        if (!key.chars().allMatch(next -> next < 0x80 || (next & 0xff80) == Character.MIN_LOW_SURROGATE + 0x80)) {
-            return ByteString.copyFromUtf8(key);
-        }
         byte[] bytes = new byte[key.length()];
         for (int i = 0; i < bytes.length; i++) {
-            bytes[i] = (byte) key.charAt(i);
+            char next = key.charAt(i);
+            if (next >= 0x80 && (next & 0xff80) != Character.MIN_LOW_SURROGATE + 0x80) {
+                return ByteString.copyFromUtf8(key);
+            }
+            bytes[i] = (byte) next;
         }
         return ByteString.copyFrom(bytes);
     }

@@ -36,9 +36,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the key-value port over a connection and over an in-process backend. */
 class EtcdKeyValueTest {
@@ -335,6 +338,39 @@ class EtcdKeyValueTest {
         Context caller = server.run(Vertx::currentContext);
         Context completed = server.call(() -> store.list("k").map(listing -> Vertx.currentContext()));
         assertSame(caller, completed);
+    }
+
+    @Test
+    void listsThatBeginTogetherShareOneCall() {
+        fill(30);
+        int before = backend.contexts.size();
+        List<KeyValue.Pair> listed = new ArrayList<>();
+        server.call(() -> Future.all(Stream.of("p/000", "p/001", "q/")
+                .map(prefix -> store.scan(prefix, false, listed::addAll))
+                .toList()));
+        assertEquals(20, listed.size());
+        assertEquals(before + 1, backend.contexts.size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void listThatAnOutageCutsOffIsContinuedAtTheSameStoreOnly(boolean restored) {
+        fill(2_000);
+        backend.store().setStoreId(1);
+        List<KeyValue.Pair> listed = new CopyOnWriteArrayList<>();
+        AtomicInteger pages = new AtomicInteger();
+        Future<KeyValue.Scan> scan = server.on(() -> store.scan("p/", false, page -> {
+            listed.addAll(page);
+            if (pages.incrementAndGet() == 1) {
+                backend.fail(EtcdMethod.RANGE, EtcdError.NO_LEADER.exception());
+            }
+        }));
+        server.until("a page has failed twice", () -> backend.contexts.size() >= 4);
+        backend.store().setStoreId(restored ? 2 : 1);
+        backend.restore(EtcdMethod.RANGE);
+
+        assertEquals(!restored, ServerFixture.await(scan.map(true).otherwise(false)));
+        assertEquals(restored ? 256 : 2_000, listed.size());
     }
 
     private EtcdKeyValue storeOn(Backend any) {

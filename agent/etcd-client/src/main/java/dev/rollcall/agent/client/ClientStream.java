@@ -125,7 +125,6 @@ final class ClientStream implements StreamCall {
 
         @Override
         public void message(byte[] message) {
-            stream.client.responseReceived();
             sink.send(message);
             stream.release();
         }

@@ -1,6 +1,8 @@
 package dev.rollcall.agent.client;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -60,6 +62,12 @@ public final class ClientWatchStream implements StreamSink {
 
     static WatchCreateRequest.Builder request(KeyRange range) {
         return WatchCreateRequest.newBuilder().setKey(range.start()).setRangeEnd(range.end());
+    }
+
+    /** Returns a request with an empty range, which a server without this field refuses. */
+    static WatchCreateRequest.Builder request(PrivateField field, long value) {
+        ByteString any = ByteString.copyFromUtf8("lease");
+        return WatchCreateRequest.newBuilder().setKey(any).setRangeEnd(any).setUnknownFields(field.with(value));
     }
 
     void begin(Supplier<StreamCall> call, WatchCreateRequest.Builder keys) {

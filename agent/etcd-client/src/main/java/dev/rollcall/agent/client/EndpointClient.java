@@ -124,11 +124,12 @@ public final class EndpointClient implements Backend {
         return stream;
     }
 
-    /** Checks the endpoint's health, connecting if necessary. Fails if it is not serving or does not respond in time. */
+    /** Checks the endpoint's health, connecting if necessary. Fails if it is not serving, or sends nothing at all in time. */
     public Future<Void> probe() {
         addPendingCalls(1);
         Promise<Void> outcome = Promise.promise();
-        long timer = vertx.setTimer(options.probeTimeoutMs(), id -> outcome.tryFail(EtcdError.TIMEOUT.exception()));
+        SilenceTimer timer =
+                new SilenceTimer(this, options.probeTimeoutMs(), () -> outcome.tryFail(EtcdError.TIMEOUT.exception()));
         withConnectTimeout(connector.health(HEALTH), request -> request.end(WHOLE_SERVER))
                 .compose(request -> {
                     outcome.future().onFailure(cause -> request.cancel());
@@ -153,7 +154,7 @@ public final class EndpointClient implements Backend {
                 })
                 .onComplete(done -> outcome.tryComplete(), outcome::tryFail);
         return outcome.future().onComplete(done -> {
-            vertx.cancelTimer(timer);
+            timer.cancel();
             addPendingCalls(-1);
         });
     }
@@ -330,14 +331,11 @@ public final class EndpointClient implements Backend {
         return isAwaited() ? Math.min(idleMs, probeAfterMs - waitedMs) : idleMs;
     }
 
-    /** Whether the endpoint, and not this client, has ended the last connection. */
-    boolean wasClosedByEndpoint() {
-        return connector.wasClosedByEndpoint();
+    boolean hasRespondedSince(long nanos) {
+        return lastResponseNanos - nanos > 0;
     }
 
-    /** Closes the connection, and those that the endpoint has accepted but not responded to. */
-    void abandon() {
-        connector.stopConnecting();
-        disconnect();
+    long silentMs() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastResponseNanos);
     }
 }

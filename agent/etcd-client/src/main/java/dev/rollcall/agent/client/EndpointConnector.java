@@ -24,8 +24,6 @@ import io.vertx.grpc.client.GrpcClientRequest;
 import io.vertx.grpc.common.ServiceMethod;
 import java.io.IOException;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -59,8 +57,6 @@ final class EndpointConnector {
     /** The attempt that all calls without a connection wait for. */
     private @Nullable Future<Connection> connecting;
 
-    private final Set<HttpClientAgent> opening = ConcurrentHashMap.newKeySet();
-    private volatile boolean closedByEndpoint;
     private volatile boolean resolving;
     private volatile boolean closed;
 
@@ -136,14 +132,6 @@ final class EndpointConnector {
                 : "connection timed out";
     }
 
-    boolean wasClosedByEndpoint() {
-        return closedByEndpoint;
-    }
-
-    void stopConnecting() {
-        opening.forEach(HttpClientAgent::close);
-    }
-
     /** Closes the connection. The next request opens another one. */
     void disconnect() {
         Connection open = current;
@@ -185,20 +173,14 @@ final class EndpointConnector {
             return;
         }
         current = connection;
-        closedByEndpoint = false;
-        connection.http().goAwayHandler(goAway -> lost(connection));
+        connection.http().goAwayHandler(goAway -> forget(connection));
         connection.http().closeHandler(v -> {
-            lost(connection);
+            forget(connection);
             connection.client().close();
         });
         if (closed) {
             connection.client().close();
         }
-    }
-
-    private synchronized void lost(Connection connection) {
-        closedByEndpoint |= connection.equals(current);
-        forget(connection);
     }
 
     private synchronized void forget(Connection connection) {
@@ -225,9 +207,7 @@ final class EndpointConnector {
     private Future<Connection> open(SocketAddress resolved) {
         SocketAddress address = SocketAddress.inetSocketAddress(resolved.port(), resolved.hostAddress());
         HttpClientAgent client = client(address);
-        opening.add(client);
         return request(client, NO_METHOD)
-                .andThen(ended -> opening.remove(client))
                 .map(request -> {
                     GrpcCall.discard(request); // it only opens the connection
                     return new Connection(client, GrpcClient.client(vertx, client), address, request.connection());

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.client;
 
+import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.net.Backoff;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -15,13 +16,12 @@ import org.jspecify.annotations.Nullable;
  * writes on the same member. On a failure it moves to the next endpoint that has not failed recently. Thread-safe.
  */
 final class EndpointSet {
-    private static final long FIRST_BACKOFF_MS = 100;
     private static final long MAX_BACKOFF_MS = 5_000;
 
     /** An endpoint and its state. */
     private final class Node {
         final EndpointClient client;
-        final Backoff backoff = new Backoff(FIRST_BACKOFF_MS, MAX_BACKOFF_MS, random);
+        Backoff backoff = newBackoff();
         boolean down;
         long retryNanos;
         String lastError = "";
@@ -34,15 +34,16 @@ final class EndpointSet {
     private final List<Node> nodes = new ArrayList<>();
     private final RandomGenerator random;
     private int current;
-    /** When the last available endpoint has failed. */
-    private long outageNanos;
-
-    private boolean paused;
+    private volatile Crowd crowd = Crowd.NONE;
     private volatile boolean closed;
 
     /** Creates an empty set, which needs an endpoint before it is used. */
     EndpointSet(RandomGenerator random) {
         this.random = random;
+    }
+
+    private Backoff newBackoff() {
+        return new Backoff(Math.min(crowd.reconnectMs(), MAX_BACKOFF_MS), MAX_BACKOFF_MS, random);
     }
 
     void markClosed() {
@@ -102,34 +103,12 @@ final class EndpointSet {
         }
     }
 
-    synchronized List<EndpointClient> clients() {
-        return nodes.stream().map(node -> node.client).toList();
+    void adaptTo(Crowd clients) {
+        crowd = clients;
     }
 
-    /**
-     * Stops using all endpoints until {@link #resumeAt}, if all are unavailable, and either the process of one has ended or the
-     * outage has lasted this long. Returns whether this call has begun the pause.
-     */
-    synchronized boolean pauseIfAllFailed(long longOutageMs) {
-        if (paused || !nodes.stream().allMatch(node -> node.down)) {
-            return false;
-        }
-        paused = System.nanoTime() - outageNanos > TimeUnit.MILLISECONDS.toNanos(longOutageMs)
-                || nodes.stream()
-                        .anyMatch(node ->
-                                node.client.wasClosedByEndpoint() || node.lastError.equals(TransportErrors.REFUSED));
-        return paused;
-    }
-
-    synchronized boolean isPaused() {
-        return paused;
-    }
-
-    /** Ends a pause, and prefers this endpoint. */
-    synchronized void resumeAt(EndpointClient client) {
-        paused = false;
-        clients().forEach(this::markAvailable);
-        prefer(client.endpoint());
+    Crowd crowd() {
+        return crowd;
     }
 
     synchronized int size() {
@@ -147,7 +126,7 @@ final class EndpointSet {
 
     private synchronized @Nullable EndpointClient pick(Set<EndpointClient> tried) {
         long now = System.nanoTime();
-        for (int i = 0; i < nodes.size() && !paused; i++) {
+        for (int i = 0; i < nodes.size(); i++) {
             Node node = nodes.get((current + i) % nodes.size());
             if (!tried.contains(node.client) && (!node.down || now - node.retryNanos >= 0)) {
                 return node.client;
@@ -178,7 +157,6 @@ final class EndpointSet {
         }
         Node node = nodes.get(index);
         node.down = false;
-        node.backoff.reset();
         if (nodes.get(current).down) {
             current = index;
         }
@@ -203,7 +181,9 @@ final class EndpointSet {
         }
         Node node = nodes.get(index);
         boolean wasAvailable = !node.down;
-        outageNanos = wasAvailable ? System.nanoTime() : outageNanos;
+        if (wasAvailable) {
+            node.backoff = newBackoff();
+        }
         node.lastError = error;
         node.down = true;
         node.retryNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(node.backoff.nextDelayMs());

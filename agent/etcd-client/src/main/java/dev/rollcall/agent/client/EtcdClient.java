@@ -5,11 +5,13 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.base.store.ContextLoop;
+import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeySource;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Event;
@@ -251,6 +253,24 @@ public final class EtcdClient implements Backend {
             }
             watch.begin(() -> watchStream.add(watch), keys);
         });
+        return handleOf(watch);
+    }
+
+    /**
+     * Asks for {@link PrivateField#ADMISSION}. The listener gets an empty list of events when it is granted. It has a stream of its own,
+     * because older versions of etcd stop serving a stream after they have denied a watch.
+     */
+    @API(status = API.Status.INTERNAL)
+    public KeySource.Watch askForAdmission(WatchListener listener) {
+        ClientWatchStream watch = new ClientWatchStream(listener, 1);
+        CallContext withLeader = CallContext.internal(true, 0);
+        context.runOnContext(v -> watch.begin(
+                () -> backend.open(EtcdMethod.WATCH, withLeader, watch),
+                ClientWatchStream.request(PrivateField.ADMISSION, 1)));
+        return handleOf(watch);
+    }
+
+    private KeySource.Watch handleOf(ClientWatchStream watch) {
         return new KeySource.Watch() {
             @Override
             public CompletionStage<Void> opened() {
@@ -313,6 +333,12 @@ public final class EtcdClient implements Backend {
     @Deprecated(since = "0.2.0")
     public void disconnect() {
         singleEndpoint().disconnect();
+    }
+
+    /** Returns the event loop of this client. */
+    @API(status = API.Status.INTERNAL)
+    public EventLoop loop() {
+        return new ContextLoop(context);
     }
 
     Vertx vertx() {

@@ -65,32 +65,29 @@ public record EtcdSource(EtcdClient client, KeyRange range) implements KeySource
 
     /** See {@link PrivateField#WATCHED_LEASE}. */
     public static Watch watchLease(EtcdClient client, long leaseId, long fromRevision, Handler<Event> handler) {
-        ByteString any = ByteString.copyFromUtf8("lease");
-        var keys = WatchCreateRequest.newBuilder()
-                .setKey(any)
-                .setRangeEnd(any)
-                .setUnknownFields(PrivateField.WATCHED_LEASE.with(leaseId));
+        var keys = ClientWatchStream.request(PrivateField.WATCHED_LEASE, leaseId);
         return open(client, keys, fromRevision, handler);
     }
 
     private static Watch open(
             EtcdClient client, WatchCreateRequest.Builder keys, long fromRevision, Handler<Event> handler) {
-        return client.watchOnce(keys, fromRevision, new WatchListener() {
-            @Override
-            public void events(long revision, List<Event> events) {
-                handler.changes(revision, events);
-            }
+        return client.watchOnce(
+                keys.mergeUnknownFields(PrivateField.STORE_ID.with(1)), fromRevision, new WatchListener() {
+                    @Override
+                    public void events(long revision, List<Event> events) {
+                        handler.changes(revision, events);
+                    }
 
-            @Override
-            public void compacted(long compactRevision) {
-                handler.closed(new HistoryLostException(EtcdError.COMPACTED.text(), compactRevision));
-            }
+                    @Override
+                    public void compacted(long compactRevision) {
+                        handler.closed(new HistoryLostException(EtcdError.COMPACTED.text(), compactRevision));
+                    }
 
-            @Override
-            public void closed(Throwable cause) {
-                handler.closed(classify(cause));
-            }
-        });
+                    @Override
+                    public void closed(Throwable cause) {
+                        handler.closed(classify(cause));
+                    }
+                });
     }
 
     @Override

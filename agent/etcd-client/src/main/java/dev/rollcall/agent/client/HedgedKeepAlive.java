@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,7 +62,6 @@ final class HedgedKeepAlive implements StreamCall {
 
     private final Vertx vertx;
     private final EndpointSet endpoints;
-    private final BooleanSupplier patient;
     private final Opener opener;
     private final StreamSink sink;
     private final List<Lane> lanes = new ArrayList<>();
@@ -82,13 +80,11 @@ final class HedgedKeepAlive implements StreamCall {
     /**
      * Creates a stream.
      *
-     * @param patient whether a late response is expected, so that no other endpoint is asked
      * @param sink receives the responses
      */
-    HedgedKeepAlive(Vertx vertx, EndpointSet endpoints, BooleanSupplier patient, Opener opener, StreamSink sink) {
+    HedgedKeepAlive(Vertx vertx, EndpointSet endpoints, Opener opener, StreamSink sink) {
         this.vertx = vertx;
         this.endpoints = endpoints;
-        this.patient = patient;
         this.preferred = endpoints.current();
         this.opener = opener;
         this.sink = sink;
@@ -161,7 +157,7 @@ final class HedgedKeepAlive implements StreamCall {
 
     private void awaitResponse() {
         boolean awaited = !closed && !pending.isEmpty();
-        if (awaited && timer == null && lanesOpened < endpoints.size() && !patient.getAsBoolean()) {
+        if (awaited && timer == null && lanesOpened < endpoints.size()) {
             timer = vertx.setTimer(Math.max(1, hedgeAfterMs() - oldestMs()), id -> {
                 timer = null;
                 if (!closed && !pending.isEmpty() && oldestMs() >= hedgeAfterMs()) {
@@ -173,7 +169,8 @@ final class HedgedKeepAlive implements StreamCall {
     }
 
     private long hedgeAfterMs() {
-        return Math.min(LONGEST_HEDGE_MS, shortestTtlMs / PARTS_OF_TTL);
+        long assumedMs = ttlKnown ? 0 : endpoints.crowd().voterProbeDelayMs();
+        return Math.min(LONGEST_HEDGE_MS, shortestTtlMs / PARTS_OF_TTL + assumedMs);
     }
 
     /** Time since the oldest pending renewal was last sent. */

@@ -1,11 +1,18 @@
 package dev.rollcall.agent.client;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.base.store.StoreIds;
+import dev.rollcall.net.Backoff;
+import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.RangeResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apiguardian.api.API;
@@ -20,10 +27,16 @@ public final class RangePages {
 
     private static final int FEW_KEYS = 200;
 
+    /** For how long an outage may interrupt a list that is continued. */
+    private static final long OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     private final RangeScan scan;
     private final RangeRequest.Builder request;
     private final int maxKeys;
+    private final Backoff retries = new Backoff(100, 3_000, new Random());
     private boolean done;
+    /** 0 for etcd. A restored store can have the same revision with other content. */
+    private long storeId;
 
     /**
      * Creates a reader for values of up to 512 KiB, which reads few at a time.
@@ -39,6 +52,9 @@ public final class RangePages {
         this.scan = scan;
         this.maxKeys = maxKeys;
         this.request = range.request().setLimit(firstKeys).setSerializable(stale);
+        if (scan.continuesLists() && !stale) {
+            StoreIds.ask(request);
+        }
     }
 
     /** Revision of the store that the pages show; 0 before the first one. */
@@ -57,17 +73,37 @@ public final class RangePages {
     }
 
     public Future<List<KeyValue>> next() {
-        return scan.page(request.build()).map(page -> {
-            int keys = page.getKvsCount();
-            request.setRevision(revision() == 0 ? page.getHeader().getRevision() : revision());
-            done = !page.getMore() || keys == 0;
-            if (!done) {
-                long fitting = (long) keys * RangeScan.PAGE_BYTES / page.getSerializedSize();
-                request.setKey(KeyRange.after(page.getKvs(keys - 1).getKey()))
-                        .setLimit(Math.max(1, Math.min(fitting, Math.min(maxKeys, keys * 4L))));
-            }
-            return page.getKvsList();
+        return (revision() == 0 ? scan.firstPage(request.build()) : laterPage(System.nanoTime()))
+                .compose(this::ofSameStore)
+                .map(page -> {
+                    int keys = page.getKvsCount();
+                    request.setRevision(revision() == 0 ? page.getHeader().getRevision() : revision());
+                    done = !page.getMore() || keys == 0;
+                    if (!done) {
+                        long fitting = (long) keys * RangeScan.PAGE_BYTES / page.getSerializedSize();
+                        request.setKey(KeyRange.after(page.getKvs(keys - 1).getKey()))
+                                .setLimit(Math.max(1, Math.min(fitting, Math.min(maxKeys, keys * 4L))));
+                    }
+                    return page.getKvsList();
+                });
+    }
+
+    private Future<RangeResponse> laterPage(long beganNanos) {
+        return scan.page(request.build()).recover(cause -> {
+            boolean outage = cause instanceof EtcdException error && error.code() == GrpcStatus.UNAVAILABLE;
+            return outage && storeId != 0 && System.nanoTime() - beganNanos < OUTAGE_NANOS
+                    ? scan.pause(retries.nextDelayMs()).compose(due -> laterPage(beganNanos))
+                    : Future.failedFuture(cause);
         });
+    }
+
+    private Future<RangeResponse> ofSameStore(RangeResponse page) {
+        long before = storeId;
+        storeId = StoreIds.of(page.getHeader());
+        retries.reset();
+        return before == 0 || before == storeId
+                ? Future.succeededFuture(page)
+                : Future.failedFuture(EtcdError.COMPACTED.exception());
     }
 
     /** Reads all further pages, and returns their revision. An exception of the receiver ends the read. */

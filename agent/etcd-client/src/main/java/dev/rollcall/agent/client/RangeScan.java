@@ -13,6 +13,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Consumer;
 import org.apiguardian.api.API;
+import org.jspecify.annotations.Nullable;
 
 /** Reads pages of a key range, with fewer keys if their values are too large. */
 @API(status = API.Status.INTERNAL)
@@ -22,16 +23,38 @@ public final class RangeScan {
     static final int PAGE_BYTES = 512 << 10;
 
     /** Many small values can be followed by large ones. Their page is in memory twice, as a message and parsed. */
-    private static final CallContext SEVERAL_KEYS = CallContext.INTERNAL.withMaxResponseBytes(
+    static final CallContext SEVERAL_KEYS = CallContext.INTERNAL.withMaxResponseBytes(
             (int) Math.max(2 * PAGE_BYTES, Math.min(HeapShares.ofThisProcess().listPageBytes(), 8 * PAGE_BYTES)));
 
     private final EtcdClient client;
     private final boolean omitsLargeValues;
+    private final @Nullable RangeBatches batches;
 
     /** @param omitsLargeValues whether a value that is too large to receive is left empty, instead of failing the read */
     public RangeScan(EtcdClient client, boolean omitsLargeValues) {
+        this(client, omitsLargeValues, null);
+    }
+
+    private RangeScan(EtcdClient client, boolean omitsLargeValues, @Nullable RangeBatches batches) {
         this.client = client;
         this.omitsLargeValues = omitsLargeValues;
+        this.batches = batches;
+    }
+
+    /** Creates a reader for the mirrors of an agent. Lists that begin together share a request, and one that is cut off is continued. */
+    public static RangeScan ofMirrors(EtcdClient client, RangeBatches batches) {
+        return new RangeScan(client, true, batches);
+    }
+
+    boolean continuesLists() {
+        return batches != null;
+    }
+
+    /** Like {@link #page}, for the first one of a list. */
+    Future<RangeResponse> firstPage(RangeRequest request) {
+        return batches == null
+                ? page(request)
+                : batches.read(request, () -> page(request)).map(RangeScan::shortened);
     }
 
     /** Whether a response was refused because of its size, so that the same request would fail again. */
@@ -71,7 +94,11 @@ public final class RangeScan {
      * a store in this process do. A voter would not hear its peers until the end of a long list.
      */
     Future<Void> nextTurn() {
-        return client.vertx().timer(1);
+        return pause(1);
+    }
+
+    Future<Void> pause(long ms) {
+        return client.vertx().timer(ms);
     }
 
     /** Drops the end of a page whose values were larger than expected, because its receiver makes further copies. */

@@ -79,6 +79,7 @@ final class ResponseReader implements ReceiveMemory.Receiver {
             return;
         }
         response.handler(data -> {
+            call.client.responseReceived();
             unread = data;
             position = 0;
             read();

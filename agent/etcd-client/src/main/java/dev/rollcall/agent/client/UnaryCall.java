@@ -53,7 +53,6 @@ final class UnaryCall implements GrpcCall.Listener {
         if (receiver == null || sent == null || abandoned || !end()) {
             return false;
         }
-        client.responseReceived();
         parts = new ForwardedParts(sent, bytes);
         outcome.complete(receiver.offer(parts));
         return true;
@@ -87,7 +86,6 @@ final class UnaryCall implements GrpcCall.Listener {
 
     @Override
     public void message(byte[] message) {
-        client.responseReceived();
         response = message;
     }
 

@@ -5,7 +5,9 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.common.store.CatchUp;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -35,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * applied twice. A stream ends with its connection, except for lease renewals ({@link HedgedKeepAlive}). Responses and
  * errors are passed on unchanged.
  *
- * <p>An unresponsive endpoint is handled in two steps. After a second it is <em>suspect</em>: new calls use other endpoints,
+ * <p>An endpoint that sends nothing is handled in two steps; one that only responds late is kept. After a second it is <em>suspect</em>: new calls use other endpoints,
  * pending reads are hedged, and this process's own watches move. This is harmless if the endpoint is only slow. After {@link
  * ClientOptions#probeTimeoutMs} its connection is closed, which leaves pending writes with an unknown outcome.
  */
@@ -55,7 +57,6 @@ public final class Upstream implements Backend {
     private final Set<Endpoint> given;
     private final Map<Endpoint, EndpointClient> clients = new ConcurrentHashMap<>();
     private final EndpointSet set;
-    private final ReturnPacer pacer;
     private final EndpointProbes probes;
     private final Set<Attempts> reads = ConcurrentHashMap.newKeySet();
     private final Set<OwnWatch> ownWatches = ConcurrentHashMap.newKeySet();
@@ -67,6 +68,7 @@ public final class Upstream implements Backend {
     private volatile @Nullable Upstream origin;
 
     private @Nullable Admission admission;
+    private volatile boolean patient;
 
     /** A watch of this process. Its owner reopens it at the next revision when it ends. */
     private record OwnWatch(Context context, ClientStream stream) {}
@@ -114,8 +116,7 @@ public final class Upstream implements Backend {
         Collections.shuffle(order, random);
         this.set = new EndpointSet(random);
         order.forEach(this::add);
-        this.pacer = new ReturnPacer(context, set, random);
-        this.probes = new EndpointProbes(vertx, set, pacer, this::suspect);
+        this.probes = new EndpointProbes(set, this::suspect);
         if (origin == null) {
             ticker.start();
         }
@@ -144,12 +145,15 @@ public final class Upstream implements Backend {
     }
 
     /**
-     * Tells that the cluster has many clients, which return within this time after an outage; see {@link ReturnPacer}. It does not
-     * apply to forks.
+     * Tells what is known about the cluster. It does not apply to forks.
+     *
+     * @param endsCalls whether the members themselves end each call that they cannot serve. The calls of this process then wait for a
+     *     late response
      */
     @API(status = API.Status.INTERNAL)
-    public void spreadReturnOver(long ms) {
-        pacer.spreadOver(ms);
+    public void adaptTo(Crowd crowd, boolean endsCalls) {
+        set.adaptTo(crowd);
+        patient = endsCalls;
     }
 
     /** Closes the admitted connections to an endpoint, also those of forks. */
@@ -301,8 +305,7 @@ public final class Upstream implements Backend {
     public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
         activate();
         if (method == EtcdMethod.LEASE_KEEP_ALIVE && set.size() > 1) {
-            return new HedgedKeepAlive(
-                    vertx, set, pacer::isPatient, (round, lane) -> open(method, context, round, lane), sink);
+            return new HedgedKeepAlive(vertx, set, (round, lane) -> open(method, context, round, lane), sink);
         }
         ClientStream stream = open(method, context, set.new Round(), sink);
         if (method == EtcdMethod.WATCH && context.isInternal()) {
@@ -342,7 +345,7 @@ public final class Upstream implements Backend {
                 if (unsent.overloaded) {
                     return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
                 }
-                pacer.markUnavailable(client, unsent.reason());
+                set.markUnavailable(client, unsent.reason());
                 return open(method, context, round);
             }
             return Future.failedFuture(cause);
@@ -361,9 +364,6 @@ public final class Upstream implements Backend {
         }
         for (Upstream fork : forks) {
             nextMs = Math.min(nextMs, fork.probeEndpoints());
-        }
-        if (pacer.isPatient()) {
-            return nextMs;
         }
         EndpointClient current = set.current();
         for (EndpointClient client : clients.values()) {
@@ -408,6 +408,9 @@ public final class Upstream implements Backend {
             this.message = message;
             this.call = call;
             long timeoutMs = options.timeoutMs(method, call);
+            if (patient && call.isInternal() && call.timeoutMs() == 0) {
+                timeoutMs = Math.max(timeoutMs, CatchUp.CALL_TIMEOUT_MS);
+            }
             this.deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         }
 
@@ -472,7 +475,7 @@ public final class Upstream implements Backend {
                 if (unsent.overloaded) {
                     lastError = EtcdError.TOO_MANY_REQUESTS.exception();
                 } else {
-                    pacer.markUnavailable(client, unsent.reason());
+                    set.markUnavailable(client, unsent.reason());
                 }
                 next();
             } else if (cause instanceof EtcdException error && isRetriable(error)) {

@@ -18,6 +18,7 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.grpc.ConnectionLimits;
 import dev.rollcall.agent.grpc.GrpcServer;
+import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.FreePorts;
 import dev.rollcall.storage.api.CompactionRequest;
@@ -167,70 +168,6 @@ class UpstreamTest {
         assertEquals(1, spare.executions(EtcdMethod.PUT));
         assertEquals(0, gone.executions(EtcdMethod.PUT));
         assertEquals(ServerFixture.endpoint(pair.portOf(spare)), pair.upstream.currentEndpoint());
-    }
-
-    @Test
-    void oneOfManyClientsWaitsForItsTurnAfterAnOutageOfAllEndpoints() {
-        Pair pair = new Pair();
-        pair.upstream.spreadReturnOver(TimeUnit.DAYS.toMillis(1_000));
-        restartAfterOutage(pair);
-        int before = one.executions(EtcdMethod.RANGE);
-        for (int i = 0; i < 5; i++) {
-            EtcdException error = server.error(() -> unary(pair.upstream, EtcdMethod.RANGE, get()));
-            assertTrue(error.text().contains("no endpoint available"), error.text());
-        }
-        assertEquals(before, one.executions(EtcdMethod.RANGE));
-    }
-
-    @Test
-    void oneOfManyClientsReturnsOnlyToAMemberThatServes() {
-        Pair pair = new Pair();
-        pair.upstream.spreadReturnOver(20);
-        one.fail(EtcdMethod.STATUS, EtcdError.NO_LEADER.exception());
-        restartAfterOutage(pair);
-        int calls = one.contexts.size();
-        server.until("several turns have passed", () -> one.contexts.size() > calls + 2);
-        server.error(() -> unary(pair.upstream, EtcdMethod.RANGE, get()));
-
-        one.restore(EtcdMethod.STATUS);
-        awaitReturn(pair);
-    }
-
-    @Test
-    void oneOfManyClientsAsksAnotherMemberAfterASilentOne() {
-        Pair pair = new Pair();
-        int silentPort = ServerFixture.endpoint(pair.portTwo).port();
-        pair.upstream.spreadReturnOver(20);
-        one.fail(EtcdMethod.STATUS, EtcdError.NO_LEADER.exception());
-        two.hold(EtcdMethod.STATUS);
-        restartAfterOutage(pair);
-        int calls = two.contexts.size();
-        int reads = one.executions(EtcdMethod.RANGE);
-        server.serve(two, silentPort, ConnectionLimits.DEFAULT);
-        server.until("the silent member is asked", () -> two.contexts.size() > calls);
-
-        one.restore(EtcdMethod.STATUS);
-
-        awaitReturn(pair);
-        assertEquals(reads + 1, one.executions(EtcdMethod.RANGE));
-    }
-
-    private void awaitReturn(Pair pair) {
-        server.until(
-                "the client has returned",
-                () -> ServerFixture.await(server.on(() ->
-                        unary(pair.upstream, EtcdMethod.RANGE, get()).map(true).otherwise(false))));
-    }
-
-    private void restartAfterOutage(Pair pair) {
-        read(pair.upstream);
-        int port = ServerFixture.endpoint(pair.portOne).port();
-        ServerFixture.await(pair.portOne.close());
-        ServerFixture.await(pair.portTwo.close());
-        for (int i = 0; i < 2; i++) {
-            server.error(() -> unary(pair.upstream, EtcdMethod.RANGE, get()));
-        }
-        server.serve(one, port, ConnectionLimits.DEFAULT);
     }
 
     @Test
@@ -542,6 +479,42 @@ class UpstreamTest {
             return call;
         });
         assertTrue(response.length > 0);
+    }
+
+    @Test
+    void stallOfTheOwnEventLoopFailsNoProbe() {
+        FreezableProxy proxy = new FreezableProxy(server, ServerFixture.endpoint(server.serve(one)));
+        EndpointClient client = new EndpointClient(server.vertx(), proxy.endpoint(), FAST_PROBES);
+        server.closeLater(client::close);
+        server.call(client::probe);
+        proxy.freeze();
+        boolean alive = server.call(() -> {
+            Future<Void> probe = client.probe();
+            long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(FAST_PROBES.probeTimeoutMs() + 500);
+            while (System.nanoTime() - endNanos < 0) {
+                LockSupport.parkNanos(endNanos - System.nanoTime());
+            }
+            server.vertx().setTimer(10, id -> proxy.thaw());
+            return probe.map(true).otherwise(false);
+        });
+        assertTrue(alive);
+    }
+
+    @Test
+    void ownCallsWaitForALateResponseOfAMemberThatEndsCallsItself() {
+        ClientOptions shortCalls = new ClientOptions(20_000, 200, 1 << 20, 1_000, 20_000, 20_000, 20_000);
+        Upstream upstream = new Upstream(
+                server.vertx(), List.of(ServerFixture.endpoint(server.serve(one))), shortCalls, new Random(1));
+        server.closeLater(upstream::close);
+        upstream.adaptTo(Crowd.NONE, true);
+        Promise<Void> gate = one.hold(EtcdMethod.PUT);
+        Future<byte[]> own = server.on(() -> unary(upstream, EtcdMethod.PUT, put()));
+        server.until("the call is executed", () -> one.executions(EtcdMethod.PUT) == 1);
+        CallContext ofClient = new CallContext(false, null, 0, "10.0.0.1:4711");
+        server.error(() -> upstream.unary(EtcdMethod.PUT, bytes(put()), ofClient));
+
+        gate.complete();
+        assertTrue(ServerFixture.await(own).length > 0);
     }
 
     /** The timers of a busy event loop are more exact than those of one that sleeps. */

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.grpc;
 
+import dev.rollcall.agent.base.net.DecodeQueue;
 import dev.rollcall.net.GrpcStatus;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

@@ -1,21 +1,20 @@
 package dev.rollcall.agent.join;
 
 import dev.rollcall.agent.base.net.HostAddress;
+import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
+import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.net.Backoff;
-import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.storage.api.Member;
-import dev.rollcall.storage.api.MemberListResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Random;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,19 +27,14 @@ public final class MemberDiscovery {
     private static final long RETRY_MS = 500;
     private static final long INTERVAL_MS = 10_000;
 
-    /** The calls of fewer agents need no spreading. */
-    private static final long MIN_AGENTS = 200;
-
-    private static final long MAX_SPREAD_MS = 40_000;
-
     private final Vertx vertx;
     private final Upstream upstream;
     private final Backend backend;
     private final StoreGuard guard;
     private final LongPredicate isSelf;
     private final Backoff retries = new Backoff(10, INTERVAL_MS / 2, new Random());
-    private volatile @Nullable List<Member> last;
-    private volatile long spreadMs;
+    private volatile Future<List<Member>> last = Future.failedFuture("not read yet");
+    private volatile Crowd crowd = Crowd.NONE;
     private volatile String seenAs = "";
 
     /**
@@ -59,15 +53,15 @@ public final class MemberDiscovery {
         vertx.runOnContext(v -> refresh());
     }
 
-    /** Returns the member list of the last refresh, or reads it. */
+    /** Returns the member list of the last or the running refresh, or reads it if that has failed. */
     public Future<List<Member>> members() {
-        List<Member> known = last;
-        return known == null ? MemberQuery.send(backend) : Future.succeededFuture(known);
+        Future<List<Member>> known = last;
+        return known.failed() ? MemberQuery.send(backend) : ContextLoop.completeOn(vertx.getOrCreateContext(), known);
     }
 
-    /** Returns the time over which the agents of the cluster spread calls that all of them make; 0 if they are few. */
-    public long spreadMs() {
-        return spreadMs;
+    /** Returns the number of agents that the members report. */
+    public Crowd crowd() {
+        return crowd;
     }
 
     /** Returns the address of this container's host if the member sees it in place of the container's; otherwise it is empty. */
@@ -75,31 +69,23 @@ public final class MemberDiscovery {
         return seenAs;
     }
 
-    /** @param earlierMs the last result. It falls slowly, because a restarted member has few agents at first */
-    static long spreadMs(MemberListResponse list, long earlierMs) {
-        long agents = Math.min(Integer.MAX_VALUE, PrivateField.AGENTS.of(list));
-        long ms = Math.max(Math.min(MAX_SPREAD_MS, agents * KeyValue.SPREAD_MS_PER_AGENT), earlierMs * 3 / 4);
-        return ms < MIN_AGENTS * KeyValue.SPREAD_MS_PER_AGENT ? 0 : ms;
-    }
-
     private void refresh() {
-        MemberQuery.withLoad(backend)
-                .map(list -> {
-                    spreadMs = spreadMs(list, spreadMs);
-                    upstream.spreadReturnOver(spreadMs);
-                    String caller = PrivateField.CALLER.textOf(list);
-                    seenAs = ContainerNat.HERE.seenAs(upstream.localAddress(), caller);
-                    return list.getMembersList();
-                })
-                .andThen(members -> last = members.result())
-                .onSuccess(members -> upstream.setMembers(endpoints(members, isLocal())))
+        Future<List<Member>> read = MemberQuery.withLoad(backend).map(list -> {
+            crowd = crowd.after(PrivateField.AGENTS.of(list));
+            upstream.adaptTo(crowd, PrivateField.AGENTS.isIn(list));
+            String caller = PrivateField.CALLER.textOf(list);
+            seenAs = ContainerNat.HERE.seenAs(upstream.localAddress(), caller);
+            return list.getMembersList();
+        });
+        last = read;
+        read.onSuccess(members -> upstream.setMembers(endpoints(members, isLocal())))
                 .onSuccess(guard::review)
                 .onComplete(done -> {
                     if (done.succeeded()) {
                         retries.reset();
                     }
                     long delayMs = done.succeeded() ? INTERVAL_MS : RETRY_MS + retries.nextDelayMs();
-                    vertx.setTimer(Math.max(delayMs, 2 * spreadMs), id -> refresh());
+                    vertx.setTimer(Math.max(delayMs, crowd.routineMs()), id -> refresh());
                 });
     }
 

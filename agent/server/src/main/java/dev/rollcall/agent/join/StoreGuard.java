@@ -97,8 +97,8 @@ public final class StoreGuard implements Admission {
     }
 
     /**
-     * Asks the endpoints of {@code --join} that have not responded as current members, and every few minutes all of them,
-     * because another store may have appeared there.
+     * Asks the endpoints of {@code --join} that the followed store does not list and that have not responded as its members, and every
+     * few minutes all of them, because another store may have appeared there. A listed one is also asked before it is used.
      *
      * @param members the current members of the followed store
      */
@@ -106,12 +106,16 @@ public final class StoreGuard implements Admission {
         context.runOnContext(v -> {
             choice.membersChanged(members);
             confirmed.values().retainAll(members.stream().map(Member::getID).toList());
-            if (++reviews % REVIEWS_PER_ROUND == 0) {
+            boolean all = ++reviews % REVIEWS_PER_ROUND == 0;
+            List<Endpoint> listed =
+                    members.stream().flatMap(MemberDiscovery::clientEndpoints).toList();
+            if (all) {
                 confirmed.clear();
             }
             if (join.size() > 1) {
                 join.stream()
                         .filter(endpoint -> !confirmed.containsKey(endpoint))
+                        .filter(endpoint -> all || reported.contains(endpoint) || !listed.contains(endpoint))
                         .forEach(this::review);
             }
         });

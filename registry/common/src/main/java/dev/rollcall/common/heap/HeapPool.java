@@ -52,7 +52,7 @@ public final class HeapPool {
         return shares.poolBytes() - usedBytes();
     }
 
-    long usedBytes() {
+    public long usedBytes() {
         long used = 0;
         for (LongSupplier part : parts.values()) {
             used += part.getAsLong();

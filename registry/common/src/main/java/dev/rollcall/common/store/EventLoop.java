@@ -1,6 +1,7 @@
 package dev.rollcall.common.store;
 
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -8,6 +9,9 @@ import java.util.random.RandomGenerator;
 
 /** A thread with its clock, timers and randomness. This package uses no others, so that a simulation can replace them. */
 public interface EventLoop {
+    /** A timer that is later than this shows a pause of the process. */
+    long PAUSE_MS = 500;
+
     /** Runs a task on the loop, after all tasks submitted before. Thread-safe. */
     void run(Runnable task);
 
@@ -22,12 +26,23 @@ public interface EventLoop {
 
     RandomGenerator random();
 
-    /** Passes the result of a call to exactly one of the consumers, on the loop. A timeout is a failure. */
+    /**
+     * Passes the result of a call to exactly one of the consumers, on the loop. A timeout is a failure. If this process was paused when
+     * the time ended, a response that has arrived meanwhile still counts.
+     */
     default <T> void await(CompletionStage<T> call, long timeoutMs, Consumer<T> result, Consumer<Throwable> failure) {
         AtomicBoolean done = new AtomicBoolean();
-        long timer = after(timeoutMs, () -> {
+        Runnable expire = () -> {
             if (!done.getAndSet(true)) {
                 failure.accept(new TimeoutException("no response within " + timeoutMs + " ms"));
+            }
+        };
+        long beganNanos = nanoTime();
+        long timer = after(timeoutMs, () -> {
+            if (TimeUnit.NANOSECONDS.toMillis(nanoTime() - beganNanos) - timeoutMs > PAUSE_MS) {
+                after(PAUSE_MS, expire);
+            } else {
+                expire.run();
             }
         });
         var unused = call.whenComplete((value, cause) -> run(() -> {

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * watch is open, the mirror reads its last revision again, and compares the store's id and a {@link Fingerprint}. Changes
  * wait for the result. A long backlog cannot wait, so the mirror also compares one key before it resumes a watch.
  *
+ * <p>The {@link Pacing} of the source decides when a list or a resumption begins.
+ *
  * @param <C> a change of a key
  */
 public final class KeyMirror<C> {
@@ -31,7 +33,6 @@ public final class KeyMirror<C> {
 
     private static final long CALL_TIMEOUT_MS = 10_000;
     private static final long STABLE_WATCH_MS = 10_000;
-    private static final long RELIST_INTERVAL_MS = 60_000;
     private static final long PROBE_INTERVAL_MS = 5_000;
     /** Delay of the next probe while the watch is behind. Also how late a probe may be before the watch is doubted. */
     private static final long RECHECK_MS = 1_000;
@@ -49,12 +50,28 @@ public final class KeyMirror<C> {
     /** Memory of a change beside its key and value. */
     private static final int CHANGE_BYTES = 128;
 
+    /** What is followed. It decides how the mirror continues after a failure. */
     private enum Mode {
+        /** Any number of keys: replays the missed changes. */
         RANGE,
+        /** One of many ranges: continues without a replay if it has not changed, as most have not. */
         PART,
+        /** A few keys: lists them again. */
         KEYS,
-        AUDITED_KEYS,
+        /** No content: replays the missed changes, or ends. */
         CHANGES
+    }
+
+    private enum State {
+        /** Not started, in a back-off, or waiting for the {@link Pacing}. */
+        IDLE,
+        /** Reads a list or a sample, or opens a watch. Changes are held back. */
+        OPENING,
+        /** The store has passed the comparison, and changes are delivered. */
+        WATCHING,
+        /** Watches, while an audit of a {@link Mode#PART} is due or running. */
+        AUDITING,
+        CLOSED
     }
 
     /** Receives what happens, on the loop. */
@@ -107,13 +124,16 @@ public final class KeyMirror<C> {
     private final KeySource<C> source;
     private final Listener<C> listener;
     private final @Nullable Supplier<Load<C>> loads;
+    private final Pacing pacing;
     private final Backoff backoff;
     private final Queue<Runnable> held = new ArrayDeque<>();
     private long heldBytes;
     private Fingerprint fingerprint = new Fingerprint(0, Long.MAX_VALUE);
     private KeySource.@Nullable Watch watch;
     private @Nullable Awaited awaited;
-    private @Nullable RetryQueue retries;
+    private State state = State.IDLE;
+    /** Held from the wait for the pacing until the watch is open. */
+    private Pacing.Ticket ticket = Pacing.Ticket.NONE;
     /** Increased to ignore all pending results, events and timers. */
     private long attempt;
 
@@ -129,16 +149,12 @@ public final class KeyMirror<C> {
     private long progressNanos;
 
     private long auditNanos;
-    private boolean verified;
-    /** Whether a probe of a mirror {@link #ofPart} is due or running. */
-    private boolean probing;
     /**
      * Whether a mirror {@link #ofPart} lists again when its watch has caught up. Two histories of a quiet range may differ only
      * in which keys were deleted, which nothing but the id of the store or a list shows.
      */
     private boolean unproven;
 
-    private boolean closed;
     private volatile long currentNanos;
     private volatile @Nullable Throwable failure;
 
@@ -149,6 +165,7 @@ public final class KeyMirror<C> {
         this.source = source;
         this.listener = listener;
         this.loads = loads;
+        this.pacing = source.pacing();
         this.backoff = new Backoff(FIRST_BACKOFF_MS, MAX_BACKOFF_MS, loop.random());
         this.currentNanos = loop.nanoTime();
     }
@@ -169,23 +186,14 @@ public final class KeyMirror<C> {
     }
 
     /**
-     * Creates a mirror of a few keys. A list costs as little as a probe, so it lists after each failure and each minute.
+     * Creates a mirror of a few keys. A list costs as little as a comparison, so it lists after each failure. It causes no calls
+     * while its watch is open: the probes of a range on the same stream notice if that misses changes.
      *
      * @param lists receives the revision and the existing keys of each list
      */
     public static <C> KeyMirror<C> ofKeys(
             EventLoop loop, KeySource<C> source, Listener<C> listener, BiConsumer<Long, List<C>> lists) {
         return new KeyMirror<>(Mode.KEYS, loop, source, listener, () -> new Collected<>(new ArrayList<>(), lists));
-    }
-
-    /**
-     * Creates a mirror like {@link #ofKeys} that causes no calls while its watch is open. Its owner has to notice missed
-     * changes, and to {@link #start} it again.
-     */
-    public static <C> KeyMirror<C> ofAuditedKeys(
-            EventLoop loop, KeySource<C> source, Listener<C> listener, BiConsumer<Long, List<C>> lists) {
-        return new KeyMirror<>(
-                Mode.AUDITED_KEYS, loop, source, listener, () -> new Collected<>(new ArrayList<>(), lists));
     }
 
     /**
@@ -201,29 +209,42 @@ public final class KeyMirror<C> {
         return mirror;
     }
 
-    /** Makes the mirror wait for its turn after a failure. Returns this mirror. */
-    public KeyMirror<C> retryingIn(RetryQueue queue) {
-        retries = queue;
-        return this;
-    }
-
-    /** Starts the mirror. If it is running, it lists the keys again at once. */
+    /** Starts the mirror. If it is running, it lists the keys again. */
     public void start() {
-        leaveQueue();
-        restart();
-    }
-
-    private void leaveQueue() {
-        if (retries != null) {
-            retries.leave(this);
-        }
-    }
-
-    private void restart() {
-        if (closed) {
+        if (state == State.CLOSED) {
             return;
         }
         abandon();
+        revision = loads == null ? revision : 0;
+        begin(this::restart);
+    }
+
+    private void begin(Runnable work) {
+        if (pacing.isBehind()) {
+            replaceTicket(pacing.begin(work(work)));
+        } else {
+            work.run();
+        }
+    }
+
+    private Pacing.Work work(Runnable begin) {
+        long waiting = attempt;
+        return new Pacing.Work(
+                () -> inAttempt(waiting, begin),
+                cause -> inAttempt(waiting, () -> {
+                    failure = cause;
+                    listener.failed(cause);
+                }));
+    }
+
+    private void replaceTicket(Pacing.Ticket next) {
+        ticket.close();
+        ticket = next;
+    }
+
+    private void restart() {
+        abandon();
+        state = State.OPENING;
         if (loads == null) {
             watch(false);
         } else {
@@ -232,7 +253,7 @@ public final class KeyMirror<C> {
         }
     }
 
-    /** Starts a mirror {@link #ofAuditedKeys} without a list, because its owner knows the keys as of this revision. */
+    /** Starts a mirror {@link #ofKeys} without a list, because its owner knows the keys as of this revision. */
     public void startAfter(long known) {
         revision = known;
         watch(true);
@@ -240,10 +261,10 @@ public final class KeyMirror<C> {
 
     /** Searches for missed changes in a mirror {@link #ofPart}. Returns false if it has no watch, or is searching already. */
     public boolean audit() {
-        if (!verified || probing) {
+        if (state != State.WATCHING) {
             return false;
         }
-        probing = true;
+        state = State.AUDITING;
         probe();
         return true;
     }
@@ -252,14 +273,14 @@ public final class KeyMirror<C> {
     public void extend(long askedNanos) {
         if (TimeUnit.NANOSECONDS.toMillis(askedNanos - currentNanos) > PROBE_INTERVAL_MS + RECHECK_MS) {
             audit();
-        } else if (verified && !probing && askedNanos - currentNanos > 0) {
+        } else if (state == State.WATCHING && askedNanos - currentNanos > 0) {
             currentNanos = askedNanos;
         }
     }
 
     /** Takes the id of the store, which a list does not tell, from a mirror on the same watch stream that has just audited it. */
     public void identifyLike(KeyMirror<C> audited) {
-        if (verified && storeId == 0) {
+        if (isVerified() && storeId == 0) {
             storeId = audited.storeId;
         }
     }
@@ -272,9 +293,13 @@ public final class KeyMirror<C> {
     }
 
     public void close() {
-        closed = true;
-        leaveQueue();
         abandon();
+        state = State.CLOSED;
+        replaceTicket(Pacing.Ticket.NONE);
+    }
+
+    private boolean isVerified() {
+        return state == State.WATCHING || state == State.AUDITING;
     }
 
     /**
@@ -300,9 +325,9 @@ public final class KeyMirror<C> {
         long listing = attempt;
         Fingerprint listed = new Fingerprint(mode == Mode.PART ? COMPARED_KEYS_OF_PART : COMPARED_KEYS, 1);
         // A list has no time limit, but each page has.
-        schedule(CALL_TIMEOUT_MS, this::listTimedOut);
+        schedule(callTimeoutMs(), this::listTimedOut);
         CompletionStage<Long> complete = source.list(page -> inAttempt(listing, () -> {
-            schedule(CALL_TIMEOUT_MS, this::listTimedOut);
+            schedule(callTimeoutMs(), this::listTimedOut);
             page.forEach(pair -> listed.listed(source.version(pair)));
             load.add(page);
         }));
@@ -316,7 +341,7 @@ public final class KeyMirror<C> {
             auditedRevision = 0;
             storeId = 0;
             unproven = false;
-            watch(mode == Mode.PART || mode == Mode.AUDITED_KEYS);
+            watch(mode != Mode.RANGE);
             load.complete(at);
             failure = null;
             confirm(askedNanos);
@@ -324,11 +349,16 @@ public final class KeyMirror<C> {
     }
 
     private void listTimedOut() {
-        retry(new TimeoutException("no response within " + CALL_TIMEOUT_MS + " ms"));
+        retry(new TimeoutException("no response within " + callTimeoutMs() + " ms"));
+    }
+
+    private long callTimeoutMs() {
+        return pacing.timeoutMs(CALL_TIMEOUT_MS);
     }
 
     private void resume() {
-        if (mode == Mode.KEYS || mode == Mode.AUDITED_KEYS || revision == 0) {
+        state = State.OPENING;
+        if (mode == Mode.KEYS || revision == 0) {
             restart();
         } else if (mode == Mode.PART) {
             resumeIfUnchanged();
@@ -376,9 +406,10 @@ public final class KeyMirror<C> {
         return mode == Mode.RANGE || mode == Mode.PART;
     }
 
-    /** @param audited whether the content was just read, and later audits make up for the comparison */
-    private void watch(boolean audited) {
+    /** @param justRead whether the comparison may be left out if no restore can have come between the read and the watch */
+    private void watch(boolean justRead) {
         abandon();
+        state = State.OPENING;
         long watching = attempt;
         Expectation expected = isRange() ? fingerprint.ofRange(revision) : fingerprint.ofLastKey(revision);
         KeySource.Watch opened = source.watch(revision == 0 ? 0 : revision + 1, new KeySource.Handler<>() {
@@ -391,41 +422,38 @@ public final class KeyMirror<C> {
             public void closed(Throwable cause) {
                 inAttempt(watching, () -> {
                     // A store that accepts a watch and closes it soon after has not recovered.
-                    if (verified && elapsedMs(openedNanos) > STABLE_WATCH_MS) {
+                    if (isVerified() && elapsedMs(openedNanos) > STABLE_WATCH_MS) {
                         backoff.reset();
                     }
-                    failed(cause, !verified);
+                    failed(cause, !isVerified());
                 });
             }
         });
         watch = opened;
         await(opened.opened(), none -> {
-            if (audited && (mode != Mode.PART || ageMs() < MIN_RESTORE_MS)) {
-                opened(storeId);
+            if (justRead && (ageMs() < MIN_RESTORE_MS || ticket.hasSlot())) {
+                opened(storeId, State.WATCHING);
             } else {
-                probing = mode == Mode.PART;
-                verify(expected, sample -> opened(sample.storeId()));
+                verify(
+                        expected,
+                        sample -> opened(sample.storeId(), mode == Mode.PART ? State.AUDITING : State.WATCHING));
             }
         });
     }
 
-    private void opened(long sampledId) {
+    private void opened(long sampledId, State next) {
         boolean identified = storeId != 0 && storeId == sampledId;
         storeId = sampledId;
-        verified = true;
-        if (retries != null) {
-            retries.succeeded(this);
-        }
+        state = next;
+        replaceTicket(Pacing.Ticket.NONE);
         failure = null;
         openedNanos = loop.nanoTime();
         progressNanos = openedNanos;
         auditNanos = openedNanos;
         if (mode == Mode.RANGE) {
             scheduleProbe(currentNanos);
-        } else if (probing) {
+        } else if (state == State.AUDITING) {
             schedule(1, this::probe);
-        } else if (mode == Mode.KEYS) {
-            schedule(RELIST_INTERVAL_MS, this::start);
         }
         long watching = attempt;
         release();
@@ -434,11 +462,11 @@ public final class KeyMirror<C> {
 
     private void receive(long through, List<C> changes) {
         held.add(() -> apply(through, changes));
-        if (!verified) {
+        if (!isVerified()) {
             changes.forEach(
                     change -> heldBytes += CHANGE_BYTES + source.version(change).bytes());
         }
-        if (verified || heldBytes > MAX_HELD_BYTES) {
+        if (isVerified() || heldBytes > MAX_HELD_BYTES) {
             release();
         }
     }
@@ -455,12 +483,12 @@ public final class KeyMirror<C> {
         revision = Math.max(revision, through);
         auditedRevision = 0;
         progressNanos = loop.nanoTime();
-        if (verified && !changes.isEmpty()) {
+        if (isVerified() && !changes.isEmpty()) {
             backoff.reset();
         }
         Awaited pending = awaited;
         listener.changed(through, changes);
-        if (pending != null && through >= pending.revision() && !closed) {
+        if (pending != null && through >= pending.revision() && state != State.CLOSED) {
             confirm(pending.askedNanos());
         }
     }
@@ -497,7 +525,8 @@ public final class KeyMirror<C> {
     private void probe() {
         long askedNanos = loop.nanoTime();
         long reached = revision;
-        boolean audit = probing || askedNanos - auditNanos >= 0 || ageMs() > PROBE_INTERVAL_MS + RECHECK_MS;
+        boolean audit =
+                state == State.AUDITING || askedNanos - auditNanos >= 0 || ageMs() > PROBE_INTERVAL_MS + RECHECK_MS;
         Expectation expected = audit ? fingerprint.ofCurrentRange() : Fingerprint.ofNoKey(0);
         await(source.sample(expected.query()), sample -> {
             boolean met = expected.isMetBy(sample);
@@ -513,8 +542,8 @@ public final class KeyMirror<C> {
                     auditedRevision = revision == reached && sample.keys() != Sample.UNKNOWN ? sample.revision() : 0;
                 }
                 progressNanos = loop.nanoTime();
-                if (probing) {
-                    probing = false;
+                if (state == State.AUDITING) {
+                    state = State.WATCHING;
                     storeId = sample.storeId();
                 } else {
                     scheduleProbe(askedNanos);
@@ -553,15 +582,16 @@ public final class KeyMirror<C> {
     private void failed(Throwable cause, boolean reported) {
         abandon();
         failure = reported ? cause : null;
-        RetryQueue queue = retries;
-        if (queue != null && cause instanceof HistoryLostException) {
-            // The store has responded.
-            queue.succeeded(this);
-        } else if (queue != null) {
-            queue.failed(this);
+        long delayMs = backoff.nextDelayMs();
+        if (pacing.isOutage(cause)) {
+            replaceTicket(pacing.resume(work(this::resume), delayMs));
+        } else {
+            // The list after lost changes is part of the same catch-up, so it keeps the ticket.
+            if (!(cause instanceof HistoryLostException)) {
+                replaceTicket(Pacing.Ticket.NONE);
+            }
+            schedule(delayMs, () -> begin(this::resume));
         }
-        long restMs = queue == null || reported || cause instanceof HistoryLostException ? 0 : queue.restMs();
-        schedule(restMs + backoff.nextDelayMs(), queue == null ? this::resume : () -> queue.add(this, this::resume));
         if (cause instanceof HistoryLostException) {
             revision = 0;
             if (mode == Mode.CHANGES) {
@@ -583,8 +613,7 @@ public final class KeyMirror<C> {
 
     private void abandon() {
         attempt++;
-        verified = false;
-        probing = false;
+        state = State.IDLE;
         awaited = null;
         held.clear();
         heldBytes = 0;
@@ -596,7 +625,7 @@ public final class KeyMirror<C> {
         long asking = attempt;
         loop.await(
                 call,
-                CALL_TIMEOUT_MS,
+                callTimeoutMs(),
                 result -> ifCurrent(asking, () -> next.accept(result)),
                 cause -> ifCurrent(asking, () -> callFailed(cause)));
     }

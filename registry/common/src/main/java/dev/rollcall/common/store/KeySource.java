@@ -73,4 +73,8 @@ public interface KeySource<C> {
     Watch watch(long fromRevision, Handler<C> handler);
 
     Version version(C change);
+
+    default Pacing pacing() {
+        return Pacing.NONE;
+    }
 }

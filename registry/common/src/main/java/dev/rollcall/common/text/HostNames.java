@@ -33,10 +33,11 @@ public final class HostNames {
      * @throws IllegalArgumentException if it is neither a host name nor an IP address
      */
     public static String require(String what, String host) {
-        String ascii = toAscii(host);
+        boolean plain = hasOnlyHostCharacters(host);
+        String ascii = plain ? host : toAscii(host);
         if (ascii.isEmpty()
                 || ascii.length() > MAX_HOST_LENGTH + (ascii.endsWith(".") ? 1 : 0)
-                || !hasOnlyHostCharacters(ascii)) {
+                || !(plain || hasOnlyHostCharacters(ascii))) {
             throw new IllegalArgumentException(what + " '" + host
                     + "' is neither a host name nor an IP address (no scheme, no port, no brackets)");
         }
@@ -48,7 +49,7 @@ public final class HostNames {
     }
 
     private static String toAscii(String host) {
-        if (hasOnlyHostCharacters(host) || host.chars().allMatch(c -> c < 128)) {
+        if (host.chars().allMatch(c -> c < 128)) {
             return host;
         }
         try {
@@ -69,6 +70,12 @@ public final class HostNames {
     }
 
     private static boolean isHostCharacter(int c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || ".-_:%".indexOf(c) >= 0;
+        return (c >= 'a' && c <= 'z')
+                || (c >= 'A' && c <= 'Z')
+                || (c >= '0' && c <= ':')
+                || c == '.'
+                || c == '-'
+                || c == '_'
+                || c == '%';
     }
 }

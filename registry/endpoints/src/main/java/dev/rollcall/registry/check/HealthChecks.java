@@ -285,12 +285,23 @@ public final class HealthChecks {
     /** Returns the worst of some statuses of checks; passing if there is none. */
     @API(status = API.Status.INTERNAL)
     public static Status worst(List<Status> statuses) {
-        return WORST_FIRST.stream().filter(statuses::contains).findFirst().orElse(Status.PASSING);
+        for (Status status : WORST_FIRST) {
+            if (statuses.contains(status)) {
+                return status;
+            }
+        }
+        return Status.PASSING;
     }
 
     /** Returns the worst status of any check; passing if there is none. */
     public Status status() {
-        return worst(ofStatus().map(HealthCheck::status).toList());
+        // A registration asks for this a dozen times.
+        int worst = WORST_FIRST.size() - 1;
+        for (HealthCheck check : checks) {
+            int rank = check.definition().setsTag() ? -1 : WORST_FIRST.indexOf(check.status());
+            worst = rank < 0 ? worst : Math.min(worst, rank);
+        }
+        return WORST_FIRST.get(worst);
     }
 
     /** Returns why the status is not passing; empty if it is. Changes only with the status and the first results. */
@@ -301,8 +312,11 @@ public final class HealthChecks {
     /** Returns the first check that explains why the status is not passing. */
     private Optional<HealthCheck> cause() {
         Status worst = status();
+        if (worst == Status.PASSING) {
+            return Optional.empty();
+        }
         return ofStatus()
-                .filter(check -> worst != Status.PASSING && check.status() == worst)
+                .filter(check -> check.status() == worst)
                 .filter(check -> !check.reason().isEmpty())
                 .findFirst();
     }

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.loop;
 
 import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.Pacing;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -115,6 +116,12 @@ public final class EventLoopExecutor implements EventLoop {
     @API(status = API.Status.INTERNAL)
     public <T> Future<T> timed(Future<T> call) {
         return withTimeout(CALL_TIMEOUT_MS, call);
+    }
+
+    /** Like {@link #timed(Future)}, for a call that would have to be repeated after a timeout. */
+    @API(status = API.Status.INTERNAL)
+    public <T> Future<T> timed(Pacing pacing, Future<T> call) {
+        return withTimeout(pacing.timeoutMs(CALL_TIMEOUT_MS), call);
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.mirror;
 
 import dev.rollcall.common.store.KeySource;
+import dev.rollcall.common.store.Pacing;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import java.util.List;
@@ -8,7 +9,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * The keys of a lease as the source of a mirror of audited keys. Their holder knows them, so a list has none.
+ * The keys of a lease as the source of a mirror of keys. Their holder knows them, so a list has none.
  *
  * @param states receives the state of the lease in place of each list, before that completes; on any thread
  */
@@ -35,6 +36,11 @@ public record LeaseSource(KeyValue store, long leaseId, Consumer<KeyValue.LeaseS
     public Watch watch(long fromRevision, Handler<Change> handler) {
         return StoreSource.asOne(
                 List.of(store.watchLease(leaseId, fromRevision, new StoreSource.Events("", true, handler))));
+    }
+
+    @Override
+    public Pacing pacing() {
+        return store.pacing();
     }
 
     @Override

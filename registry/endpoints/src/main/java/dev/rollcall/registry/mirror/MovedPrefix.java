@@ -1,5 +1,6 @@
 package dev.rollcall.registry.mirror;
 
+import dev.rollcall.common.store.Pacing;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -116,6 +117,11 @@ public record MovedPrefix(KeyValue store, String shown, String stored) implement
     @Override
     public Future<Void> revoke(long leaseId) {
         return readOnly();
+    }
+
+    @Override
+    public Pacing pacing() {
+        return store.pacing();
     }
 
     private static <T> Future<T> readOnly() {

@@ -2,6 +2,7 @@ package dev.rollcall.registry.mirror;
 
 import dev.rollcall.common.store.HistoryLostException;
 import dev.rollcall.common.store.KeySource;
+import dev.rollcall.common.store.Pacing;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Get;
@@ -99,6 +100,11 @@ public record StoreSource(KeyValue store, List<String> keys, boolean prefix) imp
     @Override
     public Version version(Change change) {
         return versionOf(change);
+    }
+
+    @Override
+    public Pacing pacing() {
+        return store.pacing();
     }
 
     static Version versionOf(Change change) {

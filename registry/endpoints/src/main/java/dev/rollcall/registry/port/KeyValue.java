@@ -1,5 +1,7 @@
 package dev.rollcall.registry.port;
 
+import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.common.store.Pacing;
 import dev.rollcall.net.GrpcStatus;
 import io.vertx.core.Future;
 import java.util.List;
@@ -20,8 +22,9 @@ import org.apiguardian.api.API;
  */
 public interface KeyValue {
 
-    /** The part of {@link #spreadMs} for each agent: about the processor time that it costs restarted members. */
-    long SPREAD_MS_PER_AGENT = 8;
+    /** @deprecated the part of {@link #spreadMs} for each agent */
+    @Deprecated(since = "0.5.0")
+    long SPREAD_MS_PER_AGENT = Crowd.JITTER_MS_PER_AGENT;
 
     /**
      * A stored key and value, both UTF-8 text.
@@ -238,9 +241,25 @@ public interface KeyValue {
         throw new UnsupportedOperationException(getClass().getName() + " implements leaseState, but not watchLease");
     }
 
-    /** Returns the time over which the clients of the store should spread calls that all of them make; 0 if they are few. */
+    /**
+     * Returns the time over which the clients of the store should spread calls that all of them make; 0 if they are few.
+     *
+     * @deprecated the voters pace their agents. A value above 0 still counts as an estimate of their number
+     */
+    @Deprecated(since = "0.5.0")
     default long spreadMs() {
         return 0;
+    }
+
+    /** Returns when this client may catch up, and how many others there are. */
+    @API(status = API.Status.INTERNAL)
+    default Pacing pacing() {
+        return new Pacing() {
+            @Override
+            public Crowd crowd() {
+                return new Crowd(spreadMs() / Crowd.JITTER_MS_PER_AGENT);
+            }
+        };
     }
 
     /**

@@ -1,6 +1,8 @@
 package dev.rollcall.registry.port;
 
 import dev.rollcall.net.GrpcStatus;
+import java.util.concurrent.TimeoutException;
+import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /** Thrown if the store rejects or cannot serve a call of {@link KeyValue}. */
@@ -44,6 +46,14 @@ public final class KeyValueException extends RuntimeException {
     /** Whether the store has refused the user of the call, so that it had no effect. */
     public boolean isDenied() {
         return code == GrpcStatus.PERMISSION_DENIED;
+    }
+
+    /** Whether a call has failed because the store was unavailable or did not respond, so that its outcome is unknown. */
+    @API(status = API.Status.INTERNAL)
+    public static boolean isOutage(Throwable cause) {
+        return cause instanceof TimeoutException
+                || (cause instanceof KeyValueException error
+                        && (error.code == GrpcStatus.UNAVAILABLE || error.code == GrpcStatus.DEADLINE_EXCEEDED));
     }
 
     /** Whether the store does not implement an optional method. */

@@ -74,7 +74,7 @@ final class DeliberateDeletions {
         waiting.removeIf(deletion -> !deletion.loss().equals(lossAt(deletion.event())));
         // With thousands of agents, only a suspect is worth their questions.
         Deletion next = waiting.stream()
-                .filter(deletion -> deletion.loss().suspect || store.spreadMs() == 0)
+                .filter(deletion -> deletion.loss().suspect || table.crowd().isSmall())
                 .findFirst()
                 .orElse(null);
         if (next == null) {
@@ -88,7 +88,7 @@ final class DeliberateDeletions {
                 table.events().protectionChanged();
                 loop.run(this::askNext);
             } else {
-                loop.after(PAUSE_MS + store.spreadMs(), this::askNext);
+                loop.after(PAUSE_MS + table.crowd().jitterMs(), this::askNext);
             }
         });
     }

@@ -565,10 +565,10 @@ public final class EndpointTable implements Lookup {
         return review.probes();
     }
 
-    /** Returns an estimate of the number of agents, which paces the probes; 0 if they are few. Thread-safe. */
+    /** Returns an estimate of the number of agents, which paces the probes. Thread-safe. */
     @API(status = API.Status.INTERNAL)
     public long fleetSize() {
-        return Math.max(assumedFleetSize, store.spreadMs() / KeyValue.SPREAD_MS_PER_AGENT);
+        return Math.max(assumedFleetSize, parts.crowd().agents());
     }
 
     /** Sets the {@link #fleetSize} for as long as the store does not tell it. Thread-safe. */

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.table;
 
+import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.common.store.RetryQueue;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -39,7 +39,6 @@ final class HeldServices implements Currency {
     private final Table table;
     private final EventLoopExecutor loop;
     private final TableModel model;
-    private final RetryQueue retries;
     private final ServiceUses uses;
     private final Predicate<String> isNeeded;
     private final Runnable namesChanged;
@@ -58,7 +57,11 @@ final class HeldServices implements Currency {
 
     /** What the parts of a table share. */
     record Table(
-            EventLoopExecutor loop, KeyValue store, TableModel model, MassLossProtection protection, Events events) {}
+            EventLoopExecutor loop, KeyValue store, TableModel model, MassLossProtection protection, Events events) {
+        Crowd crowd() {
+            return store.pacing().crowd();
+        }
+    }
 
     /** Receives what has happened to a table. */
     interface Events {
@@ -77,7 +80,6 @@ final class HeldServices implements Currency {
         this.table = table;
         this.loop = table.loop();
         this.model = table.model();
-        this.retries = new RetryQueue(loop, () -> 0);
         this.uses = uses;
         this.isNeeded = isNeeded;
         this.namesChanged = namesChanged;
@@ -185,17 +187,15 @@ final class HeldServices implements Currency {
         long sinceAuditMs = (loop.nanoTime() - auditNanos) / 1_000_000;
         if (outdated
                 || ageMs(loop.nanoTime()) > CONFIRMED_MS
-                || sinceAuditMs >= 2 * table.store().spreadMs()) {
+                || sinceAuditMs >= table.crowd().routineMs()) {
             audit(outdated);
         }
     }
 
-    /** Among many agents, the renewals of their leases replace most probes. */
+    /** The renewals of leases show that the voter is current, and so replace most probes of many agents. */
     private void confirmed(long ageMs) {
-        if (table.store().spreadMs() > 0) {
-            long askedNanos = loop.nanoTime() - ageMs * 1_000_000;
-            loop.run(() -> extend(askedNanos));
-        }
+        long askedNanos = loop.nanoTime() - ageMs * 1_000_000;
+        loop.run(() -> extend(askedNanos));
     }
 
     private void extend(long askedNanos) {
@@ -302,7 +302,6 @@ final class HeldServices implements Currency {
             boolean known = name.equals(NONE) || model.snapshot().holds(name);
             Currency earlier = known ? currency : new Fixed(false, loop.nanoTime(), null);
             this.feed = new TableFeed(table, name, earlier, this);
-            feed.retryingIn(retries);
         }
 
         boolean isDroppable() {
@@ -348,7 +347,7 @@ final class HeldServices implements Currency {
                 }
             };
             StoreSource key = StoreSource.ofKeys(table.store(), List.of(InstanceRecord.INSTANCES + name));
-            confirmation = KeyMirror.ofAuditedKeys(loop, key, listener, listener::changed);
+            confirmation = KeyMirror.ofKeys(loop, key, listener, listener::changed);
             confirmation.start();
         }
 

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.table;
 
+import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.Probes;
@@ -30,9 +31,6 @@ final class Prober {
     static final int MAX_RUNNING = 64;
     static final long INTERVAL_MS = 2_500;
 
-    /** An instance gets 62 probes a second on average, which keeps the random peaks below 100. */
-    private static final long MS_PER_AGENT = 16;
-
     /** Includes the kernel's second attempt after one second, so that one lost packet is no failure. */
     private static final Duration TIMEOUT = Duration.ofMillis(1_500);
 
@@ -49,7 +47,7 @@ final class Prober {
             Comparator.comparingLong((Address one) -> one.dueMs).thenComparingLong(one -> one.number));
     private final LongAdder started = new LongAdder();
     private @Nullable Probes probes;
-    private long spreadMs;
+    private long periodMs;
     private long added;
     private int running;
     private long timer = -1;
@@ -91,12 +89,12 @@ final class Prober {
      * @param agents how many agents may probe them too
      */
     void follow(Set<String> wanted, long agents) {
-        spreadMs = Math.max(1, agents * MS_PER_AGENT);
+        periodMs = Math.max(1, new Crowd(agents).endpointProbeMs());
         if (addresses.keySet().retainAll(wanted)) {
             queue.removeIf(one -> !wanted.contains(one.hostPort));
         }
         long nowMs = loop.monotonicMs();
-        long dueMs = nowMs + Math.floorMod(Math.round(phase * (double) spreadMs) - nowMs, spreadMs);
+        long dueMs = nowMs + Math.floorMod(Math.round(phase * (double) periodMs) - nowMs, periodMs);
         for (String hostPort : wanted) {
             if (!addresses.containsKey(hostPort)) {
                 Address address = new Address(hostPort, added++, dueMs);
@@ -148,7 +146,7 @@ final class Prober {
     private void probe(Address address) {
         running++;
         started.increment();
-        address.dueMs = loop.monotonicMs() + Math.max(minIntervalMs, spreadMs);
+        address.dueMs = loop.monotonicMs() + Math.max(minIntervalMs, periodMs);
         connect(address.hostPort).onSuccess(outcome -> {
             running--;
             if (address.equals(addresses.get(address.hostPort))) {

@@ -343,7 +343,7 @@ public final class Sites {
             }
         });
         // Thousands of agents follow only the sites that their clients use.
-        if (local.parts.store().spreadMs() == 0 && !scope.always()) {
+        if (local.parts.crowd().isSmall() && !scope.always()) {
             names.forEach(this::open);
         }
     }

@@ -2,7 +2,6 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.common.store.HistoryLostException;
 import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.common.store.RetryQueue;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -119,11 +118,6 @@ final class TableFeed implements Currency {
         return mirror.failure();
     }
 
-    /** See {@link KeyMirror#retryingIn}. */
-    void retryingIn(RetryQueue queue) {
-        mirror.retryingIn(queue);
-    }
-
     /** Returns the revision of the last list or change; 0 before the first list. */
     long revision() {
         return revision;
@@ -195,7 +189,7 @@ final class TableFeed implements Currency {
             return;
         }
         long askedNanos = loop.nanoTime();
-        if (askedNanos - noStaleListUntilNanos < 0) {
+        if (askedNanos - noStaleListUntilNanos < 0 || store.pacing().isUnderway()) {
             loop.after(STALE_LIST_DELAY_MS, this::listStale);
             return;
         }

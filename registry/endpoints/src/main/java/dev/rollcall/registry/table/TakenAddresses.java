@@ -60,7 +60,7 @@ final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load
     private void restart() {
         lossRevision = unlistedRevision;
         close();
-        listing = table.store().spreadMs() == 0;
+        listing = table.crowd().isSmall();
         listedNanos = loop.nanoTime();
         remainingChanges = listing ? Long.MAX_VALUE : MAX_CHANGES_AMONG_MANY;
         StoreSource source = StoreSource.ofPrefix(table.store(), InstanceRecord.INSTANCES);

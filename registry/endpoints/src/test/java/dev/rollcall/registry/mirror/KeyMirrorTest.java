@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.common.store.LeaseKeeper;
 import dev.rollcall.registry.fixture.Await;
@@ -15,14 +14,10 @@ import io.vertx.core.Vertx;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
-import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -90,7 +85,7 @@ class KeyMirrorTest {
         store.put("k/a", "lost");
         KeyMirror.ofPart(loop, StoreSource.ofPrefix(store, "k/"), content, content::load)
                 .start();
-        loop.nowMs += 3_000;
+        loop.pause(3_000);
         store.restore(backup);
         store.put("k/b", "new");
         store.put("k/c", "later");
@@ -283,56 +278,6 @@ class KeyMirrorTest {
         @Override
         public void lost(String reason) {
             losses++;
-        }
-    }
-
-    private static final class VirtualLoop implements EventLoop {
-        private record Task(long dueMs, long id, Runnable action) {}
-
-        private final PriorityQueue<Task> tasks =
-                new PriorityQueue<>(Comparator.comparingLong(Task::dueMs).thenComparingLong(Task::id));
-        private final Random random = new Random(1);
-        private long nowMs;
-        private long lastId;
-
-        void pass(long ms) {
-            long endMs = nowMs + ms;
-            while (!tasks.isEmpty() && tasks.element().dueMs() <= endMs) {
-                Task task = tasks.remove();
-                nowMs = Math.max(nowMs, task.dueMs());
-                task.action().run();
-            }
-            nowMs = endMs;
-        }
-
-        void pause(long ms) {
-            nowMs += ms;
-        }
-
-        @Override
-        public void run(Runnable task) {
-            after(0, task);
-        }
-
-        @Override
-        public long after(long delayMs, Runnable task) {
-            tasks.add(new Task(nowMs + delayMs, ++lastId, task));
-            return lastId;
-        }
-
-        @Override
-        public void cancel(long timerId) {
-            tasks.removeIf(task -> task.id() == timerId);
-        }
-
-        @Override
-        public long nanoTime() {
-            return nowMs * 1_000_000;
-        }
-
-        @Override
-        public RandomGenerator random() {
-            return random;
         }
     }
 }

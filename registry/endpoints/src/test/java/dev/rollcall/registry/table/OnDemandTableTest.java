@@ -128,7 +128,7 @@ class OnDemandTableTest {
     @Test
     void amongManyAgentsRenewalsReplaceMostProbes() {
         fill(0, 3);
-        store.crowded(30_000);
+        store.crowded(1_875);
         start(true, Set.of("s0", "s1"));
         clock.advance(ofSeconds(10));
         int before = store.samples();
@@ -266,22 +266,6 @@ class OnDemandTableTest {
         IntStream.range(1, 15).forEach(i -> subscribe("s" + i));
         assertEquals(one, callsDuring(ofMinutes(2)));
         assertTrue(table.ageMs() <= HeldServices.PROBE_INTERVAL_MS);
-    }
-
-    @Test
-    void outageCostsOneRetryAtATime() {
-        fill(0, MANY);
-        start(true, Set.of());
-        IntStream.range(0, 15).forEach(i -> subscribe("s" + i));
-        store.down(true);
-        clock.advance(ofMinutes(1));
-        int one = calls;
-        clock.advance(ofMinutes(1));
-        assertTrue(calls - one <= 60, () -> calls - one + " calls");
-
-        store.down(false);
-        clock.advance(ofSeconds(7));
-        assertFalse(table.isOutdated());
     }
 
     @Test
@@ -507,7 +491,7 @@ class OnDemandTableTest {
     private void start(boolean always, Set<String> pinned) {
         KeyValue counted = (KeyValue) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {KeyValue.class}, (proxy, method, arguments) -> {
-                    calls += method.getName().equals("spreadMs") ? 0 : 1;
+                    calls += method.getName().equals("pacing") ? 0 : 1;
                     return method.invoke(store, arguments);
                 });
         table = EndpointTable.withProtection(new EventLoopExecutor(VERTX, clock), counted, SilentProbes::new)

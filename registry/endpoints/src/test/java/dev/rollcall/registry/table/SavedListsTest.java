@@ -177,7 +177,7 @@ class SavedListsTest {
     @ParameterizedTest
     @CsvSource({"false,false", "false,true", "true,false", "true,true"})
     void keepsTheCopiesOfARuleThatFollowedTheLastLookup(boolean mode, boolean byDefault) {
-        store.crowded(8_000);
+        store.crowded(1_000);
         useOrders(mode);
         store.put(SiteDirectory.NAME_KEY, "east");
         store.put(SiteDirectory.LINKS + "west", "{\"state\":\"up\"}");

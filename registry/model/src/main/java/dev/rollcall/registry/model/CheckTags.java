@@ -48,6 +48,9 @@ public final class CheckTags {
     }
 
     static List<String> merged(List<String> tags, List<String> decided, Predicate<String> passes) {
+        if (decided.isEmpty()) {
+            return tags;
+        }
         Stream<String> others = tags.stream().filter(tag -> decided.stream().noneMatch(tag::equalsIgnoreCase));
         return Stream.concat(others, decided.stream().filter(passes)).toList();
     }

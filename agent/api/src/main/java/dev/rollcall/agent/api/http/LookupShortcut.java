@@ -10,23 +10,29 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the lookups of one route a router of their own. The router of all routes tries one after the other, some of them with a
+ * Gives the requests of one frequent route a router of their own. The router of all routes tries one after the other, some of them with a
  * regular expression. Confined to one event loop.
  */
 public final class LookupShortcut implements Handler<HttpServerRequest> {
-    private final String prefix;
+    private final Route route;
     private final Router router;
     private final Handler<HttpServerRequest> others;
 
     /**
      * @param prefix the path up to the name of the service
+     * @param infix the path between that name and an id; empty if the path ends with the name
      * @param mount mounts the route
      */
-    public record Route(String prefix, Consumer<Router> mount) {}
+    public record Route(HttpMethod method, String prefix, String infix, Consumer<Router> mount) {
+        /** The route of a lookup. */
+        public Route(String prefix, Consumer<Router> mount) {
+            this(HttpMethod.GET, prefix, "", mount);
+        }
+    }
 
     /** @param others has the route too, for names that need decoding */
     public LookupShortcut(Vertx vertx, List<String> hostNames, Route route, Handler<HttpServerRequest> others) {
-        this.prefix = route.prefix();
+        this.route = route;
         this.others = others;
         this.router = Router.router(vertx);
         OperatorRoutes.mountUrlCheck(router).handler(new HostHeaderFilter(hostNames));
@@ -35,14 +41,25 @@ public final class LookupShortcut implements Handler<HttpServerRequest> {
 
     @Override
     public void handle(HttpServerRequest request) {
-        (request.method().equals(HttpMethod.GET) && isLookup(request.path()) ? router : others).handle(request);
+        (request.method().equals(route.method()) && matches(request.path()) ? router : others).handle(request);
     }
 
-    private boolean isLookup(@Nullable String path) {
-        int name = prefix.length();
-        if (path == null || path.length() <= name || !path.startsWith(prefix)) {
+    private boolean matches(@Nullable String path) {
+        if (path == null || !path.startsWith(route.prefix()) || path.indexOf('%') >= 0) {
             return false;
         }
-        return path.charAt(name) != '.' && path.indexOf('/', name) < 0 && path.indexOf('%', name) < 0;
+        int name = route.prefix().length();
+        if (route.infix().isEmpty()) {
+            return isLastSegment(path, name);
+        }
+        int end = path.indexOf('/', name);
+        return end > name
+                && path.charAt(name) != '.'
+                && path.startsWith(route.infix(), end)
+                && isLastSegment(path, end + route.infix().length());
+    }
+
+    private static boolean isLastSegment(String path, int from) {
+        return from < path.length() && path.charAt(from) != '.' && path.indexOf('/', from) < 0;
     }
 }

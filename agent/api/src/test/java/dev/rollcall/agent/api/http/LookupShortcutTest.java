@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Router;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -14,7 +15,13 @@ class LookupShortcutTest {
                 "/s/", router -> router.get("/s/:name").handler(context -> context.end("lookup")));
         var shortcut = new LookupShortcut(
                 vertx, List.of(), route, request -> request.response().end("other"));
-        outer.route().handler(context -> shortcut.handle(context.request()));
+        var withId = new LookupShortcut.Route(
+                HttpMethod.PUT,
+                "/s/",
+                "/i/",
+                router -> router.put("/s/:name/i/:id").handler(context -> context.end("put")));
+        var both = new LookupShortcut(vertx, List.of(), withId, shortcut);
+        outer.route().handler(context -> both.handle(context.request()));
     }
 
     @Test
@@ -28,6 +35,18 @@ class LookupShortcutTest {
             assertEquals(
                     "other",
                     server.send("PUT /s/web HTTP/1.1\r\nHost: localhost\r\n").body());
+            assertEquals(
+                    "put",
+                    server.send("PUT /s/web/i/1 HTTP/1.1\r\nHost: localhost\r\n")
+                            .body());
+            for (String path :
+                    List.of("/s//i/1", "/s/../i/1", "/s/web/i/", "/s/web/i/..", "/s/web/i/1/x", "/s/web/j/1")) {
+                assertEquals(
+                        "other",
+                        server.send("PUT " + path + " HTTP/1.1\r\nHost: localhost\r\n")
+                                .body(),
+                        path);
+            }
             assertEquals(400, server.get("/s/web?tag=%").status());
             for (int repeated = 0; repeated < 2; repeated++) {
                 assertEquals(

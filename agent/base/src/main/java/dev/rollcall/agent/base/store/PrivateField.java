@@ -11,7 +11,7 @@ public enum PrivateField {
     STORE_ID(1_000),
     /** In a member list: about how many agents with instances the cluster has. */
     AGENTS(1_001),
-    /** With the remaining time of a lease: one more than the digest of its keys. The header then has the id of the store. */
+    /** In place of the remaining time of a lease: one more than the digest of its keys. The header then has the id of the store. */
     LEASE_DIGEST(1_002),
     /**
      * In the request for a watch: the lease whose keys are watched instead of a range. The watch gets each change of a key that has this
@@ -19,7 +19,12 @@ public enum PrivateField {
      */
     WATCHED_LEASE(1_003),
     /** In a member list, as text: the address and the port from which the request has arrived. */
-    CALLER(1_004);
+    CALLER(1_004),
+    /**
+     * In the request for a watch: asks for a place in the queue of agents that catch up. The watch is created at once, a progress
+     * notification is the admission, and the end of the stream gives the place back. The range must be empty, as for a lease.
+     */
+    ADMISSION(1_005);
 
     private final int number;
 
@@ -43,6 +48,10 @@ public enum PrivateField {
     public String textOf(Message message) {
         List<ByteString> values = message.getUnknownFields().getField(number).getLengthDelimitedList();
         return values.isEmpty() ? "" : values.get(0).toStringUtf8();
+    }
+
+    public boolean isIn(Message message) {
+        return message.getUnknownFields().hasField(number);
     }
 
     /** Returns 0 if the message lacks the field. */

@@ -7,7 +7,7 @@ import dev.rollcall.storage.api.ResponseHeader;
 /**
  * Carries the id of a store in a field that etcd's messages do not define. Forwarding agents pass it on, and other
  * programs ignore it. The header of a status has it, that of a read which asks for it, and that of a renewal which asks for it
- * if the member is current.
+ * if the member is current. Reads and watches that ask for it are those of a mirror.
  */
 public final class StoreIds {
     private static final UnknownFieldSet ASKING = PrivateField.STORE_ID.with(1);

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
@@ -95,6 +96,27 @@ final class AgentChecks {
             }
         });
         return findings;
+    }
+
+    /** Is left out unless agents wait for a voter. */
+    static Optional<CheckOutcome> admission(ClusterReport report) {
+        String action =
+                "wait: this ends by itself, and leases are renewed meanwhile; if it lasts, give the voters more processors";
+        List<Finding> findings = new ArrayList<>();
+        report.agents().forEach((name, agent) -> {
+            double seconds = agent.metrics().value("rollcall_admission_wait_seconds");
+            double queued = agent.metrics().value("rollcall_admission_queue_agents");
+            if (seconds >= 1) {
+                findings.add(new Finding(
+                        name + " has been waiting for " + Math.round(seconds) + " s to be admitted by its voter",
+                        action));
+            }
+            if (queued > 0) {
+                findings.add(
+                        new Finding(Math.round(queued) + " agent(s) are waiting to be admitted by " + name, action));
+            }
+        });
+        return findings.isEmpty() ? Optional.empty() : Optional.of(CheckOutcome.of("admission", "", findings));
     }
 
     static CheckOutcome versions(ClusterReport report) {

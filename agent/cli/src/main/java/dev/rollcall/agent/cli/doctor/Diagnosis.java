@@ -60,6 +60,7 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
         }
         List<CheckOutcome> all = new ArrayList<>(List.of(agents));
         CHECKS.forEach(check -> all.add(check.apply(report)));
+        AgentChecks.admission(report).ifPresent(all::add);
         SiteChecks.links(report).ifPresent(all::add);
         SiteChecks.warnings(report).ifPresent(all::add);
         RuleChecks.warnings(report).ifPresent(all::add);

@@ -81,7 +81,8 @@ public sealed interface YamlNode {
             Map<String, Entry> set = new LinkedHashMap<>();
             for (Entry entry : entries.values()) {
                 // JSON usually has wanAddress for wan-address.
-                String key = entry.key().replaceAll("(?<=[a-z])(?=[A-Z])", "-");
+                String key =
+                        known.contains(entry.key()) ? entry.key() : entry.key().replaceAll("(?<=[a-z])(?=[A-Z])", "-");
                 key = key.equals(entry.key()) ? key : key.toLowerCase(Locale.ROOT);
                 if (!known.contains(key)) {
                     throw entry.unknown(known);

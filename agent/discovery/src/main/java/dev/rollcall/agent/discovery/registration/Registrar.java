@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -146,13 +147,13 @@ public final class Registrar {
     private ServiceDefinition withId(ServiceDefinition given, IdScope scope, List<LocalService> same) {
         String id = given.registeredId();
         String ofService = Labels.of(id);
-        String ofAgent = Labels.ofInstance(id, agent);
+        Supplier<String> ofAgent = () -> Labels.ofInstance(id, agent);
         Optional<Instance> earlier = same.stream()
                 .map(LocalService::instance)
                 .filter(one -> one.service().equals(given.name()))
-                .filter(one -> one.id().equals(ofService) || one.id().equals(ofAgent))
+                .filter(one -> one.id().equals(ofService) || one.id().equals(ofAgent.get()))
                 .findFirst();
-        String label = earlier.map(Instance::id).orElse(scope == IdScope.AGENT ? ofAgent : ofService);
+        String label = earlier.map(Instance::id).orElseGet(() -> scope == IdScope.AGENT ? ofAgent.get() : ofService);
         String registeredId = earlier.map(Instance::registeredId)
                 .filter(Predicate.not(id::equalsIgnoreCase))
                 .orElse(id);

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.api.rpc;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.base.store.StoreIds;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.DeleteRangeRequest;
@@ -36,13 +37,21 @@ public final class MemoryStore {
     private long compacted;
     private long nextLease = 1000;
 
+    private long storeId;
+
     synchronized ResponseHeader header() {
-        return ResponseHeader.newBuilder()
+        ResponseHeader header = ResponseHeader.newBuilder()
                 .setClusterId(7)
                 .setMemberId(8)
                 .setRevision(revision)
                 .setRaftTerm(2)
                 .build();
+        return storeId == 0 ? header : StoreIds.with(header, storeId);
+    }
+
+    /** Gives the store an id. Without one it is like etcd. */
+    public synchronized void setStoreId(long id) {
+        storeId = id;
     }
 
     synchronized void listen(Runnable listener) {

@@ -4,6 +4,7 @@ import static dev.rollcall.agent.http.discovery.DiscoveryRoutes.serviceOf;
 
 import dev.rollcall.agent.api.http.AllowedMethods;
 import dev.rollcall.agent.api.http.CrossOriginFilter;
+import dev.rollcall.agent.api.http.LookupShortcut;
 import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.Problem;
 import dev.rollcall.agent.api.http.RequestFailures;
@@ -85,8 +86,17 @@ public final class InstanceRoutes {
         this.gate = gate;
     }
 
-    public void mountOn(Router router) {
+    /** Returns the route that registers an instance. */
+    public LookupShortcut.Route registration() {
+        return new LookupShortcut.Route(HttpMethod.PUT, "/v1/services/", "/instances/", this::mountRegistration);
+    }
+
+    private void mountRegistration(Router router) {
         write(router.put(INSTANCE), context -> definitions.read(context, body -> put(context, body)));
+    }
+
+    public void mountOn(Router router) {
+        mountRegistration(router);
         write(router.delete(INSTANCE), this::delete);
         router.route(INSTANCE).handler(AllowedMethods.refuse("PUT, DELETE", Problem::send));
         write(router.put(INSTANCE + "/checks/:check"), withBody(List.of("status", "output"), this::report));

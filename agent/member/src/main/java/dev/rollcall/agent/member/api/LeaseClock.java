@@ -23,6 +23,9 @@ public interface LeaseClock {
      */
     Future<Long> remaining(long leaseId);
 
+    /** Tells the leader that agents wait at this member. The message is not repeated if it is lost. */
+    void agentsWaiting();
+
     /** Result of {@link #remaining} for a lease that does not exist. */
     long UNKNOWN = Long.MIN_VALUE;
 }

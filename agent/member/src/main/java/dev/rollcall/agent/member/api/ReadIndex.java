@@ -10,6 +10,6 @@ public interface ReadIndex {
      */
     Future<Void> await(long timeoutMs);
 
-    /** Like {@link #await}, for a read that a timer has caused. If these are frequent, it waits up to 50 ms for others. */
-    Future<Void> awaitPeriodic(long timeoutMs);
+    /** Like {@link #await}, for a read in the background. If those of different connections are frequent, it waits up to 50 ms for others. */
+    Future<Void> awaitPeriodic(long timeoutMs, Object connection);
 }

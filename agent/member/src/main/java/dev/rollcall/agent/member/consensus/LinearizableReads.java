@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Linearizable reads with ReadIndex. All waiting reads share one round; reads that arrive during a round wait for the
@@ -83,15 +84,16 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
 
     @Override
     public Future<Void> await(long timeoutMs) {
-        return await(timeoutMs, false);
+        return await(timeoutMs, null);
     }
 
     @Override
-    public Future<Void> awaitPeriodic(long timeoutMs) {
-        return await(timeoutMs, true);
+    public Future<Void> awaitPeriodic(long timeoutMs, Object connection) {
+        return await(timeoutMs, connection);
     }
 
-    private Future<Void> await(long timeoutMs, boolean mayWait) {
+    /** @param source null if the read must not be held */
+    private Future<Void> await(long timeoutMs, @Nullable Object source) {
         if (stopped) {
             return Future.failedFuture(EtcdError.STOPPED.exception());
         }
@@ -106,7 +108,7 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
                 runtime.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait),
                 out -> out.add(loop, promise::tryComplete),
                 () -> responses.add(loop, () -> promise.tryFail(EtcdError.TIMEOUT.exception())));
-        if (!(mayWait && periodic.hold(read))) {
+        if (source == null || !periodic.hold(read, source)) {
             queued.add(read);
             raft.post(() -> {});
         }

@@ -15,6 +15,7 @@ import dev.rollcall.agent.member.etcd.auth.AuthService;
 import dev.rollcall.agent.member.etcd.auth.Authentication;
 import dev.rollcall.agent.member.etcd.cluster.ClusterService;
 import dev.rollcall.agent.member.etcd.common.Access;
+import dev.rollcall.agent.member.etcd.common.Admissions;
 import dev.rollcall.agent.member.etcd.common.EtcdLimits;
 import dev.rollcall.agent.member.etcd.common.LargeResponses;
 import dev.rollcall.agent.member.etcd.common.LeaderMonitor;
@@ -117,8 +118,9 @@ public final class MemberBackend implements Backend, AutoCloseable {
         Writes writes = new Writes(runtime, parts, access, headers, limits, responses);
         Quota quota = new Quota(parts.info(), parts.store(), parts.proposer(), access);
         OpenStreams streams = new OpenStreams(limits.streamBytes());
-        this.shared =
-                new SharedComponents(runtime, parts, limits, headers, access, writes, quota, reads, responses, streams);
+        Admissions admissions = new Admissions(runtime, parts.leaseClock());
+        this.shared = new SharedComponents(
+                runtime, parts, limits, headers, access, writes, quota, reads, responses, streams, admissions);
         this.kv = new KvService(shared);
         this.leases = new LeaseService(shared);
         this.cluster = new ClusterService(shared);
@@ -140,6 +142,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
 
     @Override
     public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
+        shared.admissions().called(context);
         Future<byte[]> response;
         try {
             checkServing(context.requireLeader());
@@ -315,6 +318,11 @@ public final class MemberBackend implements Backend, AutoCloseable {
     /** Open streams and their memory. */
     public OpenStreams openStreams() {
         return shared.openStreams();
+    }
+
+    /** The queue of agents that catch up. */
+    public Admissions admissions() {
+        return shared.admissions();
     }
 
     /** Authentication of clients. */

@@ -23,17 +23,11 @@ public final class LeaderLeases {
     /** A batch with a lease whose expiry is being committed. It is processed again after the next applied batch. */
     private record Deferred(LeaseRenewalBatch batch, Consumer<LeaseRenewalResult> responder) {}
 
-    /** A longer time without a leader is an outage, not a usual election. */
-    private static final int OUTAGE_TICKS = 5 * Lessor.TICKS_PER_SECOND;
-
     private final Lessor lessor;
     private final ObjLongConsumer<byte[]> expirer;
     private List<Deferred> deferred = new ArrayList<>();
     /** Term in which this member is leader, even before its no-op is applied; 0 if it is not. */
     private long term;
-
-    private boolean hasLeader;
-    private long leaderlessTicks;
 
     /**
      * @param expirer proposes lease expiries for a term on the raft thread, which calls {@link #expiryNotProposed} if this
@@ -45,7 +39,6 @@ public final class LeaderLeases {
     }
 
     public void leadership(SoftState now) {
-        hasLeader = now.leader() != 0;
         term = now.role() == Role.LEADER ? now.term() : 0;
         if (lessor.leading() && lessor.term() != term) {
             lessor.resign();
@@ -60,10 +53,6 @@ public final class LeaderLeases {
     }
 
     public void tick() {
-        leaderlessTicks = hasLeader ? 0 : leaderlessTicks + 1;
-        if (leaderlessTicks > OUTAGE_TICKS) {
-            lessor.noteOutage();
-        }
         List<LeaseExpiry.Item> due = lessor.tick();
         if (!due.isEmpty()) {
             expirer.accept(new LeaseExpiry(due).encode(), lessor.term());
@@ -87,6 +76,9 @@ public final class LeaderLeases {
     }
 
     private boolean tryProcess(LeaseRenewalBatch batch, Consumer<LeaseRenewalResult> responder) {
+        if (batch.requests().isEmpty()) {
+            lessor.agentsWaiting();
+        }
         long[] seconds = new long[batch.requests().size()];
         for (int i = 0; i < seconds.length; i++) {
             Request request = batch.requests().get(i);

@@ -99,6 +99,11 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
         return send(new Request(false, leaseId), false);
     }
 
+    @Override
+    public void agentsWaiting() {
+        raft.post(() -> route(List.of()));
+    }
+
     private Future<Long> send(Request request, boolean mayWait) {
         if (stopped) {
             return Future.failedFuture(EtcdError.STOPPED.exception());
@@ -109,7 +114,7 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
         }
         long deadlineNanos = runtime.nanoTime() + TimeUnit.MILLISECONDS.toNanos(requestTimeoutMs);
         PendingRequest pending = new PendingRequest(request, deadlineNanos, runtime.callerLoop(), Promise.promise());
-        if (!(mayWait && periodic.hold(pending))) {
+        if (!(mayWait && periodic.hold(pending, pending))) {
             queued.add(pending);
             raft.post(() -> {});
         }

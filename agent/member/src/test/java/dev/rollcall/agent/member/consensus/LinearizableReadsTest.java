@@ -90,16 +90,29 @@ class LinearizableReadsTest {
     }
 
     @Test
+    void periodicReadsOfOneConnectionAreNeverHeld() {
+        for (int round = 1; round <= 4 * PeriodicRequests.FREQUENT; round++) {
+            Future<Void> read = reads.awaitPeriodic(0, "10.0.0.1:4711");
+            reads.beforeFlush();
+            confirm(round);
+            assertTrue(read.succeeded());
+            if (round % PeriodicRequests.FREQUENT == 0) {
+                reads.onTimer(System.nanoTime());
+            }
+        }
+    }
+
+    @Test
     void frequentPeriodicReadsShareARoundAtTheTimer() {
         for (int round = 1; round <= PeriodicRequests.FREQUENT; round++) {
-            Future<Void> rare = reads.awaitPeriodic(0);
+            Future<Void> rare = reads.awaitPeriodic(0, new Object());
             reads.beforeFlush();
             confirm(round);
             assertTrue(rare.succeeded());
         }
         reads.onTimer(System.nanoTime());
         raft.rounds.clear();
-        Future<?> held = Future.all(reads.awaitPeriodic(0), reads.awaitPeriodic(0));
+        Future<?> held = Future.all(reads.awaitPeriodic(0, new Object()), reads.awaitPeriodic(0, new Object()));
         reads.beforeFlush();
         assertEquals(List.of(), raft.rounds);
         assertEquals(2, reads.pending());
@@ -114,7 +127,7 @@ class LinearizableReadsTest {
         confirm(raft.rounds.get(1));
         assertTrue(held.succeeded());
 
-        var unused = reads.awaitPeriodic(0);
+        var unused = reads.awaitPeriodic(0, new Object());
         reads.beforeFlush();
         assertEquals(3, raft.rounds.size(), "two reads in an interval are not frequent");
     }

@@ -76,6 +76,9 @@ public final class FakeMember extends IdleMemberInfo
                 StateSnapshots,
                 RequestTimes,
                 AutoCloseable {
+    /** How often the leader was told that agents wait. */
+    public final AtomicInteger longWaits = new AtomicInteger();
+
     public static final long CLUSTER = 0xC1;
     public static final long MEMBER = 0xA1;
     public static final long STORE = 0x51;
@@ -331,7 +334,7 @@ public final class FakeMember extends IdleMemberInfo
     }
 
     @Override
-    public Future<Void> awaitPeriodic(long timeoutMs) {
+    public Future<Void> awaitPeriodic(long timeoutMs, Object connection) {
         return await(timeoutMs);
     }
 
@@ -347,6 +350,11 @@ public final class FakeMember extends IdleMemberInfo
             long ttl = state.lessor().renew(leaseId);
             return ttl < 0 ? Lessor.UNKNOWN : ttl;
         });
+    }
+
+    @Override
+    public void agentsWaiting() {
+        longWaits.incrementAndGet();
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.rollcall.agent.member.lease;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.rollcall.agent.member.peer.message.LeaseRenewalBatch;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.lease.LeaseExpiry;
@@ -36,28 +37,28 @@ class LeaderLeasesTest {
     }
 
     @Test
-    void secondLeaderAfterARestartAwaitsTheLastAgents() {
-        follow(2, 120);
+    void batchWithoutRequestsSaysThatAgentsWait() {
         lead();
-        assertLastAgentsAreAwaited();
+        for (int second = 0; second < 60; second++) {
+            leases.process(term, new LeaseRenewalBatch(second, List.of()), result -> {});
+            pass(1, AGENTS - 1);
+        }
+        pass(TTL - 2, AGENTS - 1);
+        assertEquals(List.of(), expired);
+        pass(2, AGENTS - 1);
+        assertEquals(List.of(AGENTS), expired);
     }
 
+    /** Agents of 0.4.0 ask for no admission, and return within 40 s. */
     @Test
-    void leaderThatIsElectedAgainAwaitsThem() {
+    void agentsThatReturnAtRandomTimesAreAwaited() {
         lead();
-        pass(120, AGENTS / 3);
-        follow(0, 1);
-        lead();
-        assertLastAgentsAreAwaited();
-    }
-
-    @Test
-    void secondLeaderAfterAPartitionAwaitsThem() {
-        follow(2, 600);
-        follow(0, 10);
-        follow(2, 120);
-        lead();
-        assertLastAgentsAreAwaited();
+        for (int second = 1; second <= 40; second++) {
+            pass(1, (AGENTS - 1) * second / 40);
+        }
+        assertEquals(List.of(), expired);
+        pass(TTL, AGENTS - 1);
+        assertEquals(List.of(AGENTS), expired);
     }
 
     @Test
@@ -70,16 +71,6 @@ class LeaderLeasesTest {
         pass(TTL / 2 + 1, AGENTS - 2);
         // Leases of an earlier term get their deadlines at 1,000 a second.
         pass(TTL, AGENTS - 1);
-        assertEquals(List.of(AGENTS), expired);
-    }
-
-    /** Agents try every 20 s, and each time only a few succeed. */
-    private void assertLastAgentsAreAwaited() {
-        for (long missing : List.of(100, 50, 20, 5, 2, 1)) {
-            pass(20, AGENTS - missing);
-            assertEquals(0, expired.size());
-        }
-        pass(27, AGENTS - 1);
         assertEquals(List.of(AGENTS), expired);
     }
 

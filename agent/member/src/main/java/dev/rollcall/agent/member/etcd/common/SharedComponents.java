@@ -16,7 +16,8 @@ public record SharedComponents(
         Quota quota,
         ReadWorkers workers,
         LargeResponses responses,
-        OpenStreams openStreams) {
+        OpenStreams openStreams,
+        Admissions admissions) {
     public StoreViews store() {
         return member.store();
     }
@@ -34,5 +35,10 @@ public record SharedComponents(
     /** Completes when a read of the local store is linearizable. Fails after the time limit of the call. */
     public Future<Void> awaitReadIndex(CallContext context) {
         return member.readIndex().await(timeoutMs(context));
+    }
+
+    /** The same for a read by the mirror of an agent, which may wait for those of other agents. */
+    public Future<Void> awaitReadIndexOfMirror(CallContext context) {
+        return member.readIndex().awaitPeriodic(timeoutMs(context), context.remote());
     }
 }

@@ -62,10 +62,10 @@ public final class KvService {
                         : awaitReadIndex(request, context).compose(now -> permittedRead(request, context)));
     }
 
-    /** Only the probes of agents' mirrors ask for the id of the store at its current revision. */
+    /** Only the probes and lists of agents' mirrors ask for the id of the store at its current revision. */
     private Future<Void> awaitReadIndex(RangeRequest request, CallContext context) {
         return StoreIds.isAsked(request) && request.getRevision() == 0
-                ? shared.member().readIndex().awaitPeriodic(shared.timeoutMs(context))
+                ? shared.awaitReadIndexOfMirror(context)
                 : shared.awaitReadIndex(context);
     }
 
@@ -151,7 +151,8 @@ public final class KvService {
         // As in etcd, the measured time does not include the wait for the ReadIndex round.
         return RequestChecks.isSerializable(request)
                 ? measure(true, () -> permittedRead(request, context))
-                : shared.awaitReadIndex(context).compose(now -> measure(true, () -> permittedRead(request, context)));
+                : (StoreIds.isAsked(request) ? shared.awaitReadIndexOfMirror(context) : shared.awaitReadIndex(context))
+                        .compose(now -> measure(true, () -> permittedRead(request, context)));
     }
 
     private Future<byte[]> permittedRead(TxnRequest request, CallContext context) {

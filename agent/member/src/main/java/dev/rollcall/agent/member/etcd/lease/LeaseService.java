@@ -87,9 +87,12 @@ public final class LeaseService {
                 user.checkLeaseRead(request.getID());
             }
         };
-        return shared.awaitReadIndex(context)
-                .compose(now -> shared.member().leaseClock().remaining(request.getID()))
-                .compose(seconds -> shared.access().read(context, check, () -> remaining(request, seconds)));
+        // An agent that asks for the digest does not read the time, so the leader is not asked for it.
+        Future<Long> remaining = PrivateField.LEASE_DIGEST.of(request) != 0
+                ? shared.awaitReadIndexOfMirror(context).map(0L)
+                : shared.awaitReadIndex(context)
+                        .compose(now -> shared.member().leaseClock().remaining(request.getID()));
+        return remaining.compose(seconds -> shared.access().read(context, check, () -> remaining(request, seconds)));
     }
 
     private Future<byte[]> remaining(LeaseTimeToLiveRequest request, long remainingSeconds) {

@@ -2,6 +2,8 @@ package dev.rollcall.agent.member.etcd.watch;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.base.Requests;
+import dev.rollcall.agent.base.store.PrivateField;
+import dev.rollcall.agent.base.store.StoreIds;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.member.api.MemberRuntime;
@@ -73,6 +75,8 @@ public final class WatchStream extends ServedStream {
     private int unreadResponses;
     private @Nullable Long progressTimer;
     private @Nullable Long expiryTimer;
+    /** Gives back the place of {@link PrivateField#ADMISSION}; null if the client has asked for none. */
+    private @Nullable Runnable leaveQueue;
 
     public WatchStream(WatchHub hub, SharedComponents shared, CallContext context, StreamSink sink) {
         super(sink);
@@ -120,6 +124,10 @@ public final class WatchStream extends ServedStream {
             reject(published, rejectReason);
             return;
         }
+        if (asksForAdmission(request, range)) {
+            enterQueue(published, chooseId(request));
+            return;
+        }
         long start = request.getStartRevision();
         Watcher watcher = new Watcher(this, chooseId(request), range, request, user);
         watcher.next = start == 0 ? published + 1 : start;
@@ -134,10 +142,11 @@ public final class WatchStream extends ServedStream {
         if (ended()) {
             return;
         }
-        if (watcher.next > published) {
+        if (watcher.next > published || StoreIds.isAsked(request)) {
             hub.add(watcher);
         } else {
-            // Another member may have told the client that this revision is compacted. Apply that compaction first.
+            // Another member may have told the client that this revision is compacted. Apply that compaction first,
+            // unless the client is a mirror, which can use the events as well.
             shared.member().readIndex().await(READ_INDEX_TIMEOUT_MS).onComplete(current -> addIfOpen(watcher));
         }
         if (watcher.notifyProgress && progressTimer == null) {
@@ -154,6 +163,15 @@ public final class WatchStream extends ServedStream {
                 }
             });
         }
+    }
+
+    private boolean asksForAdmission(WatchCreateRequest request, KeyInterval range) {
+        return leaveQueue == null && range.isEmpty() && PrivateField.ADMISSION.isIn(request);
+    }
+
+    private void enterQueue(long revision, long id) {
+        leaveQueue = shared.admissions().enter(context, () -> sendControl(response(revision, id)));
+        sendControl(response(revision, id).setCreated(true));
     }
 
     private void reject(long revision, String reason) {
@@ -191,7 +209,7 @@ public final class WatchStream extends ServedStream {
         }
     }
 
-    /** Only the watcher of a lease has an empty range. Its keys are checked with each event. */
+    /** An admission has an empty range, and so has the watcher of a lease, whose keys are checked with each event. */
     private static void checkWatch(AuthState state, Principal user, KeyInterval range) {
         if (range.isEmpty()) {
             state.checkUser(user);
@@ -220,7 +238,7 @@ public final class WatchStream extends ServedStream {
         if (request.getStartRevision() < 0) {
             return EtcdError.COMPACTED.text();
         }
-        if (range.isEmpty() && Watcher.leaseOf(request, range) == 0) {
+        if (range.isEmpty() && Watcher.leaseOf(request, range) == 0 && !asksForAdmission(request, range)) {
             return EMPTY_RANGE;
         }
         if (request.getWatchId() != 0 && watchers.containsKey(request.getWatchId())) {
@@ -427,6 +445,9 @@ public final class WatchStream extends ServedStream {
         watchers.values().forEach(this::unregister);
         openStreams.watchStreams.decrement();
         watchers.clear();
+        if (leaveQueue != null) {
+            leaveQueue.run();
+        }
         if (expiryTimer != null) {
             runtime.cancelTimer(expiryTimer);
         }

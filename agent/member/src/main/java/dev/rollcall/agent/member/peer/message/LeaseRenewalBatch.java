@@ -8,7 +8,7 @@ import java.util.List;
  * A batch of lease renewals and TTL requests for the leader.
  *
  * @param batchId chosen by the sender, repeated in the result
- * @param requests requests in order
+ * @param requests requests in order. A batch without any says that agents wait at the sender; earlier releases ignore that
  */
 public record LeaseRenewalBatch(long batchId, List<Request> requests) {
     /** Limit of requests in a batch. */

@@ -17,6 +17,7 @@ import dev.rollcall.agent.member.etcd.LimitsBuilder;
 import dev.rollcall.agent.member.etcd.MemberBackendFixture;
 import dev.rollcall.agent.member.etcd.TestSink;
 import dev.rollcall.agent.member.etcd.common.EtcdLimits;
+import dev.rollcall.common.crowd.AdmissionQueue;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.CompactionRequest;
@@ -32,6 +33,8 @@ import dev.rollcall.storage.api.LeaseRevokeResponse;
 import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
 import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import dev.rollcall.storage.api.PutResponse;
+import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
@@ -70,6 +73,42 @@ class WatchStreamTest {
     @AfterEach
     void close() {
         local.close();
+    }
+
+    @Test
+    void agentBeyondTheSlotsWaitsUntilAStreamEndsAndTheLeaderIsTold() {
+        List<StreamCall> streams = new ArrayList<>();
+        List<TestSink> sinks = new ArrayList<>();
+        var asking = watch("any").setRangeEnd(bytes("any")).setUnknownFields(PrivateField.ADMISSION.with(1));
+        for (int i = 0; i <= AdmissionQueue.MAX_SLOTS; i++) {
+            sinks.add(new TestSink());
+            streams.add(local.open(EtcdMethod.WATCH, new CallContext(false, null, 0, "10.0.0.1:" + i), sinks.get(i)));
+            local.send(
+                    streams.get(i),
+                    WatchRequest.newBuilder().setCreateRequest(asking).build());
+            assertTrue(MemberBackendFixture.parse(sinks.get(i).next(), WatchResponse.getDefaultInstance())
+                    .getCreated());
+        }
+        TestSink last = sinks.get(AdmissionQueue.MAX_SLOTS);
+        while (local.member.longWaits.get() == 0) {
+            for (int i = 0; i < AdmissionQueue.MAX_SLOTS; i++) {
+                CallContext caller = new CallContext(false, null, 0, "10.0.0.1:" + i);
+                local.call(
+                        EtcdMethod.RANGE,
+                        RangeRequest.newBuilder().setKey(bytes("k")).build(),
+                        RangeResponse.getDefaultInstance(),
+                        caller);
+            }
+        }
+        assertEquals(1, local.backend.admissions().waiting());
+
+        local.onLoop(() -> {
+            streams.subList(0, AdmissionQueue.MAX_SLOTS).forEach(StreamCall::cancel);
+            return true;
+        });
+        assertFalse(MemberBackendFixture.parse(last.next(), WatchResponse.getDefaultInstance())
+                .getCreated());
+        assertEquals(0, local.backend.admissions().waiting());
     }
 
     private static WatchCreateRequest.Builder watch(String key) {

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.base.net;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.vertx.core.Context;
@@ -11,31 +11,44 @@ import java.util.concurrent.TimeUnit;
  * milliseconds. Otherwise a thousand connections with requests would delay the heartbeats of the members for seconds. Confined to
  * its loop.
  */
-final class DecodeQueue {
+public final class DecodeQueue {
     /** Time after which others get their turn. A small compressed message can take milliseconds. */
-    static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    public static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    /** The queue of this thread that was last behind. Each listener has its own. */
+    private static final ThreadLocal<DecodeQueue> LAST_BEHIND = new ThreadLocal<>();
 
     private final Context context;
     private final Queue<Runnable> waiting = new ArrayDeque<>();
     private boolean scheduled;
     private boolean behind;
 
-    DecodeQueue(Context context) {
+    public DecodeQueue(Context context) {
         this.context = context;
     }
 
+    /** Runs a task on the current event loop when a request that arrives now would be decoded. */
+    public static void afterWaitingInput(Runnable task) {
+        DecodeQueue queue = LAST_BEHIND.get();
+        if (queue != null && queue.behind) {
+            queue.waiting.add(task);
+        } else {
+            task.run();
+        }
+    }
+
     /** The context on which the tasks run. */
-    Context context() {
+    public Context context() {
         return context;
     }
 
     /** Whether tasks have to wait for more than one round of the loop. */
-    boolean isBehind() {
+    public boolean isBehind() {
         return behind;
     }
 
     /** @param loop the event loop of the context */
-    void add(EventExecutor loop, Runnable decode) {
+    public void add(EventExecutor loop, Runnable decode) {
         waiting.add(decode);
         if (!scheduled) {
             scheduled = true;
@@ -53,6 +66,7 @@ final class DecodeQueue {
             behind = !waiting.isEmpty();
             scheduled = behind;
             if (behind) {
+                LAST_BEHIND.set(this);
                 // Unlike a queued task, a scheduled one runs after the loop has read again.
                 var unused = loop.schedule(() -> context.runOnContext(v -> run(loop)), 0, TimeUnit.NANOSECONDS);
             }

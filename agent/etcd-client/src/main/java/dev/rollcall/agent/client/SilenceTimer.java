@@ -1,0 +1,50 @@
+package dev.rollcall.agent.client;
+
+import dev.rollcall.agent.base.store.ContextLoop;
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.RunningTimeTimer;
+
+/**
+ * Runs an action when an endpoint has sent nothing at all for a time. A pause of this process does not count, because it could not
+ * read then. Thread-safe.
+ */
+final class SilenceTimer {
+    private final EndpointClient client;
+    private final EventLoop loop;
+    private final long silenceMs;
+    private final Runnable action;
+    private RunningTimeTimer timer;
+    private boolean cancelled;
+
+    SilenceTimer(EndpointClient client, long silenceMs, Runnable action) {
+        this.client = client;
+        this.loop = new ContextLoop(client.vertx.getOrCreateContext());
+        this.silenceMs = silenceMs;
+        this.action = action;
+        synchronized (this) {
+            this.timer = start(silenceMs);
+        }
+    }
+
+    synchronized void cancel() {
+        cancelled = true;
+        timer.cancel();
+    }
+
+    private RunningTimeTimer start(long delayMs) {
+        long beganNanos = System.nanoTime();
+        return RunningTimeTimer.start(loop, delayMs, () -> {
+            if (client.hasRespondedSince(beganNanos)) {
+                restart();
+            } else {
+                action.run();
+            }
+        });
+    }
+
+    private synchronized void restart() {
+        if (!cancelled) {
+            timer = start(Math.max(1, silenceMs - client.silentMs()));
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package dev.rollcall.common.crowd;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.api.Test;
+
+class CrowdTest {
+    @Test
+    void jitterGrowsWithTheAgentsAndOutlastsARestartOfTheVoters() {
+        assertEquals(0, Crowd.NONE.jitterMs());
+        assertEquals(4_800, Crowd.NONE.after(600).jitterMs());
+        assertEquals(40_000, Crowd.NONE.after(Long.MAX_VALUE).jitterMs());
+        assertEquals(3_000, new Crowd(4_000).after(1).agents());
+    }
+
+    @Test
+    void waitAfterACalmTimeHasALimitOfItsOwn() {
+        ReturningAgents agents = new ReturningAgents();
+        Crowd crowd = new Crowd(200);
+        for (long ms = 0; ms <= 30_000; ms += 1_000) {
+            agents.waiting(ms);
+        }
+        assertEquals(20_000, agents.earliestExpiryMs(10_000, crowd));
+        agents.waiting(50_000);
+        assertEquals(60_000, agents.earliestExpiryMs(10_000, crowd));
+    }
+}

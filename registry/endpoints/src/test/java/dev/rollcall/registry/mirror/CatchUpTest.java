@@ -1,0 +1,167 @@
+package dev.rollcall.registry.mirror;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.common.store.CatchUp;
+import dev.rollcall.common.store.KeyMirror;
+import dev.rollcall.common.store.NotAdmittedException;
+import dev.rollcall.common.store.Pacing;
+import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.registry.port.KeyValueException;
+import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The mirrors of one agent and its place in a voter's queue, with a virtual clock. */
+class CatchUpTest implements CatchUp.Store {
+    private static final Vertx VERTX = Vertx.vertx();
+    private static final int MIRRORS = 50;
+
+    private final VirtualLoop loop = new VirtualLoop();
+    private final InMemoryKeyValue store = new InMemoryKeyValue(VERTX, () -> loop::run);
+    private final CatchUp catchUp = new CatchUp(loop, this);
+    private final List<KeyMirror<Change>> mirrors = new ArrayList<>();
+    private final List<CatchUp.Answers> requests = new ArrayList<>();
+    private int places;
+    private int lists;
+
+    @Override
+    public Pacing.Ticket ask(CatchUp.Answers answers) {
+        requests.add(answers);
+        places++;
+        return () -> places--;
+    }
+
+    @Override
+    public boolean isOutage(Throwable cause) {
+        return KeyValueException.isOutage(cause);
+    }
+
+    @Override
+    public Crowd crowd() {
+        return new Crowd(5_000);
+    }
+
+    @BeforeEach
+    void startMirrors() {
+        store.pacedBy(catchUp);
+        IntStream.range(0, MIRRORS).forEach(this::startMirror);
+        loop.pass(1);
+    }
+
+    @AfterAll
+    static void close() {
+        Await.value(VERTX.close());
+    }
+
+    @Test
+    void allWorkWaitsForOneAdmissionAndGivesTheSlotBack() {
+        last().queued();
+        loop.pass(600_000);
+        assertEquals(1, requests.size());
+        assertEquals(0, lists);
+        assertEquals(600_000, catchUp.queuedMs());
+        assertInstanceOf(NotAdmittedException.class, mirrors.get(0).failure());
+
+        admit();
+        assertEquals(MIRRORS, lists);
+        assertEquals(0, places);
+        assertNull(mirrors.get(0).failure());
+    }
+
+    @Test
+    void laterWorkNeedsNoAdmission() {
+        admit();
+        startMirror(MIRRORS);
+        loop.pass(1);
+        assertEquals(MIRRORS + 1, lists);
+        assertEquals(1, requests.size());
+    }
+
+    @Test
+    void outageCostsOneRequestForEachAttempt() {
+        admit();
+        store.down(true);
+        for (int attempt = 1; attempt <= 10; attempt++) {
+            loop.pass(3_000);
+            assertEquals(1 + attempt, requests.size());
+            last().ended(new KeyValueException(14, "no leader"));
+        }
+        loop.pass(3_000);
+        assertEquals("no leader", String.valueOf(mirrors.get(0).failure()).replaceAll(".*: ", ""));
+
+        store.down(false);
+        admit();
+        assertEquals(2 * MIRRORS, lists);
+        assertEquals(0, places);
+    }
+
+    @Test
+    void storeWithoutAQueueGetsTheWorkAtOnceButWithJitterAfterAnOutage() {
+        refuse();
+        assertEquals(MIRRORS, lists);
+
+        store.dropWatches();
+        loop.pass(3_000);
+        refuse();
+        assertEquals(2 * MIRRORS, lists, "one lost connection");
+
+        store.dropWatches();
+        loop.pass(3_000);
+        last().ended(new KeyValueException(14, "no leader"));
+        loop.pass(3_000);
+        refuse();
+        assertEquals(2 * MIRRORS, lists);
+        loop.pass(crowd().jitterMs());
+        assertEquals(3 * MIRRORS, lists);
+    }
+
+    @Test
+    void responseThatArrivesDuringAPauseOfTheProcessIsNoTimeout() {
+        CompletableFuture<String> call = new CompletableFuture<>();
+        List<Object> outcomes = new ArrayList<>();
+        loop.await(call, 5_000, outcomes::add, outcomes::add);
+        loop.pause(20_000);
+        loop.pass(1);
+        assertTrue(outcomes.isEmpty());
+        call.complete("response");
+        loop.pass(5_000);
+        assertEquals(List.of("response"), outcomes);
+    }
+
+    private void startMirror(int number) {
+        KeyMirror<Change> mirror = KeyMirror.ofKeys(
+                loop,
+                StoreSource.ofKeys(store, List.of("k" + number)),
+                (revision, changes) -> {},
+                (revision, keys) -> lists++);
+        mirrors.add(mirror);
+        mirror.start();
+    }
+
+    private CatchUp.Answers last() {
+        return requests.get(requests.size() - 1);
+    }
+
+    private void admit() {
+        last().queued();
+        last().admitted();
+        loop.pass(1);
+    }
+
+    private void refuse() {
+        last().ended(new KeyValueException(2, "mvcc: watcher range is empty"));
+        loop.pass(1);
+    }
+}

@@ -1,0 +1,120 @@
+package dev.rollcall.registry.local;
+
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Compare;
+import dev.rollcall.registry.port.KeyValue.Delete;
+import dev.rollcall.registry.port.KeyValue.Get;
+import dev.rollcall.registry.port.KeyValue.Op;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.port.KeyValue.Put;
+import dev.rollcall.registry.port.KeyValue.TxnResult;
+import dev.rollcall.registry.port.KeyValueException;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Joins the transactions that the instances of an agent request together, so that their start takes one read and one write. If the
+ * store refuses a joint transaction, or one of its conditions is false, each is sent alone and gets its own result. Confined to its loop.
+ */
+final class TxnBatches {
+    /** With up to four keys each, these stay within the 128 operations that a store permits by default. */
+    private static final int MAX_TXNS = 32;
+
+    private static final int MAX_CHARS = 128 << 10;
+
+    private final EventLoopExecutor loop;
+    private final KeyValue store;
+    private final Batch reads = new Batch();
+    private final Batch writes = new Batch();
+
+    private record Txn(List<Compare> compares, List<Op> success, List<Op> failure, Promise<TxnResult> result) {}
+
+    TxnBatches(EventLoopExecutor loop, KeyValue store) {
+        this.loop = loop;
+        this.store = store;
+    }
+
+    Future<TxnResult> read(List<String> keys) {
+        List<Op> gets = keys.stream().<Op>map(Get::new).toList();
+        return reads.add(new Txn(List.of(), gets, List.of(), Promise.promise()));
+    }
+
+    /** See {@link KeyValue#txn}. Completes on the loop, and has a time limit. */
+    Future<TxnResult> txn(List<Compare> compares, List<Op> success, List<Op> failure) {
+        Txn txn = new Txn(compares, success, failure, Promise.promise());
+        // Other agents tell a deleted record from a lost one only if it has a revision of its own.
+        if (success.stream()
+                .anyMatch(op -> op instanceof Delete gone && gone.key().startsWith(InstanceRecord.INSTANCES))) {
+            sendAlone(txn);
+            return txn.result().future();
+        }
+        return writes.add(txn);
+    }
+
+    private void sendAlone(Txn txn) {
+        send(txn.compares(), txn.success(), txn.failure()).onComplete(txn.result());
+    }
+
+    private Future<TxnResult> send(List<Compare> compares, List<Op> success, List<Op> failure) {
+        return loop.timed(store.pacing(), store.txn(compares, success, failure));
+    }
+
+    private void sendTogether(List<Txn> txns) {
+        send(all(txns, Txn::compares), all(txns, Txn::success), List.of()).onComplete((joint, cause) -> {
+            if (cause != null && KeyValueException.isOutage(cause)) {
+                txns.forEach(txn -> txn.result().fail(cause));
+            } else if (cause != null || !joint.succeeded()) {
+                txns.forEach(this::sendAlone);
+            } else {
+                txns.forEach(txn -> txn.result().complete(new TxnResult(true, joint.revision(), foundBy(txn, joint))));
+            }
+        });
+    }
+
+    private static <T> List<T> all(List<Txn> txns, Function<Txn, List<T>> part) {
+        return txns.stream().flatMap(txn -> part.apply(txn).stream()).toList();
+    }
+
+    private static List<Pair> foundBy(Txn txn, TxnResult joint) {
+        return joint.found().stream()
+                .filter(pair -> txn.success().contains(new Get(pair.key())))
+                .toList();
+    }
+
+    /** The transactions of one kind that wait for the end of the loop's current tasks. */
+    private final class Batch {
+        private final List<Txn> waiting = new ArrayList<>();
+        private long chars;
+
+        Future<TxnResult> add(Txn txn) {
+            long size = txn.success().stream()
+                    .mapToLong(op -> op instanceof Put put ? put.value().length() : 0)
+                    .sum();
+            if (waiting.size() == MAX_TXNS || chars + size > MAX_CHARS) {
+                flush();
+            }
+            if (waiting.isEmpty()) {
+                loop.run(this::flush);
+            }
+            waiting.add(txn);
+            chars += size;
+            return txn.result().future();
+        }
+
+        private void flush() {
+            List<Txn> txns = List.copyOf(waiting);
+            waiting.clear();
+            chars = 0;
+            if (txns.size() > 1) {
+                sendTogether(txns);
+            } else {
+                txns.forEach(TxnBatches.this::sendAlone);
+            }
+        }
+    }
+}
