@@ -24,6 +24,9 @@ final class HeapSizer {
     /** A process without a collection for this long is at rest. */
     private static final long QUIET_MS = 5_000;
 
+    /** A timer that is later has waited for a processor. */
+    private static final long LATE_MS = 20;
+
     /** A start needs no collection with this much. */
     private static final long START_YOUNG_BYTES = 8 * MemoryPlan.MIB;
 
@@ -59,12 +62,13 @@ final class HeapSizer {
             long start = System.nanoTime();
             long held = HeapPool.ofThisProcess().usedBytes();
             boolean collected = awaitCollection(youngBytes > youngAtRest() ? QUIET_MS : 0);
-            // On a machine that is short of processors, a process that loads its data allocates as slowly as one at rest.
+            long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+            // On a machine that is short of processors, a process that loads its data allocates as slowly as one at
+            // rest.
             boolean loading = HeapPool.ofThisProcess().usedBytes() - held > Math.max(MIN_GROWTH_BYTES, held / 16);
-            boolean busy = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start) < BUSY_MS;
-            if (!collected && !loading) {
+            if (!collected && !loading && waitedMs < QUIET_MS + LATE_MS) {
                 shrink();
-            } else if (collected && (busy || (loading && youngBytes < START_YOUNG_BYTES))) {
+            } else if (collected && (waitedMs < BUSY_MS || (loading && youngBytes < START_YOUNG_BYTES))) {
                 youngBytes = Math.min(2 * youngBytes, plan.maxYoung());
             }
             if (fullCollections() > seen) {
@@ -83,7 +87,8 @@ final class HeapSizer {
 
     private void shrink() {
         // Decided first, because the next allocation in a smaller young generation would cause a collection of its own.
-        boolean collects = liveBytes < SHRINKABLE_BYTES && PauseLimit.ofThisProcess().allowsCollection();
+        boolean collects =
+                liveBytes < SHRINKABLE_BYTES && PauseLimit.ofThisProcess().allowsCollection();
         youngBytes = youngAtRest();
         apply();
         if (collects) {

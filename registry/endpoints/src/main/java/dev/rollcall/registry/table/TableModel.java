@@ -260,7 +260,8 @@ final class TableModel {
                 listedSpace.omit(decoded, 0);
                 return false;
             }
-            Instance instance = known == null ? listedSpace.share(space.share(decoded)) : known;
+            Instance instance =
+                    known != null ? known : listedSpace.share(space.bytes() == 0 ? decoded : space.share(decoded));
             if (!listedSpace.add(instance, maxBytes, this::instancesOf, this::remove)) {
                 return false;
             }

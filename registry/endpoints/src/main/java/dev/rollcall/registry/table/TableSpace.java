@@ -19,6 +19,9 @@ final class TableSpace {
     /** An instance with three tags, three metadata pairs and a check takes a fifth of this. */
     static final int LARGE_BYTES = 8 << 10;
 
+    /** Any ordinary instance fits into this much, with all its shared texts. */
+    private static final int AMPLE_BYTES = 16 * LARGE_BYTES;
+
     private final TreeSet<Large> large = new TreeSet<>(Comparator.comparingLong(Large::bytes)
             .thenComparing(entry -> entry.instance().service())
             .thenComparing(entry -> entry.instance().id()));
@@ -89,7 +92,7 @@ final class TableSpace {
             Consumer<Instance> displaced) {
         // Measuring reads all texts, and a large instance can displace thousands of others.
         long heapBytes = instance.heapBytes();
-        long size = sizeOf(instance, heapBytes);
+        long size = limit - bytes() > AMPLE_BYTES ? heapBytes : sizeOf(instance, heapBytes);
         while (bytes() + size > limit) {
             Instance other = givingWayTo(instance, heapBytes, held);
             if (other == null) {

@@ -17,6 +17,9 @@ public final class JsonSize {
      * @throws InvalidServiceException if it has too many values or levels
      */
     public static void require(String what, String json) {
+        if (json.length() <= MAX_VALUES && count('{', json) + count('[', json) <= MAX_DEPTH) {
+            return;
+        }
         int values = 0;
         int depth = 0;
         boolean quoted = false;
@@ -46,6 +49,14 @@ public final class JsonSize {
                         + (depth > MAX_DEPTH ? MAX_DEPTH + " levels" : MAX_VALUES + " values"));
             }
         }
+    }
+
+    private static int count(char wanted, String text) {
+        int count = 0;
+        for (int at = text.indexOf(wanted); at >= 0; at = text.indexOf(wanted, at + 1)) {
+            count++;
+        }
+        return count;
     }
 
     /** Returns an upper bound of the bytes of a text, in a JSON string and in the heap. */
