@@ -202,7 +202,9 @@ public final class Presence {
         if (stopped) {
             return;
         }
-        if (!writing.isComplete() || notBeforeNanos - loop.nanoTime() > 0) {
+        if (!writing.isComplete()
+                || notBeforeNanos - loop.nanoTime() > 0
+                || shared.store().pacing().isUnderway()) {
             changed();
             return;
         }

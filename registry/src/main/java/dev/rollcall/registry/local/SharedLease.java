@@ -219,6 +219,10 @@ final class SharedLease {
         if (id == 0) {
             return;
         }
+        if (pool.store.pacing().isUnderway()) {
+            auditWithin(LATE_WRITE_MS / 2);
+            return;
+        }
         auditWithin(AUDIT_INTERVAL_MS);
         if (storeMayDiffer) {
             storeMayDiffer = false;

@@ -24,8 +24,7 @@ final class CrowdStore {
     private final LongConsumer onExpiry;
     private final Map<Long, Long> deadlinesMs = new HashMap<>();
     private final Set<Long> inherited = new HashSet<>();
-    private ReturningAgents returning = new ReturningAgents();
-    private long electedMs;
+    private ReturningAgents returning = new ReturningAgents(0, Crowd.NONE);
 
     /** @param onExpiry receives a lease before it expires */
     CrowdStore(Vertx vertx, Events events, Crowd crowd, LongConsumer onExpiry) {
@@ -46,7 +45,7 @@ final class CrowdStore {
 
     void renewed(long lease) {
         if (inherited.remove(lease)) {
-            returning.returned(events.nowMs(), electedMs, keys.ttl(lease) * 1_000);
+            returning.returned(events.nowMs(), keys.ttl(lease) * 1_000);
         }
         startTimer(lease);
     }
@@ -61,16 +60,16 @@ final class CrowdStore {
             // The next leader gives each lease its full TTL.
             deadlinesMs.clear();
             inherited.addAll(keys.leases());
-            electedMs = events.nowMs();
-            returning = new ReturningAgents();
+            returning = new ReturningAgents(events.nowMs(), crowd);
             return;
         }
         for (long lease : keys.leases()) {
             if (!deadlinesMs.containsKey(lease)) {
                 startTimer(lease);
             }
-            long earliestMs = returning.earliestExpiryMs(keys.ttl(lease) * 1_000, crowd);
-            if (events.nowMs() >= Math.max(deadlinesMs.get(lease), earliestMs)) {
+            long nowMs = events.nowMs();
+            if (nowMs >= deadlinesMs.get(lease)
+                    && nowMs >= returning.earliestExpiryMs(nowMs, keys.ttl(lease) * 1_000, crowd)) {
                 onExpiry.accept(lease);
                 keys.expire(lease);
             }

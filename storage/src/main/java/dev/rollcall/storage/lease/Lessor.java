@@ -68,7 +68,7 @@ public final class Lessor {
     private long electedAt;
     private List<Lease> inFlight = List.of();
     private long now;
-    private ReturningAgents agents = new ReturningAgents();
+    private ReturningAgents agents = new ReturningAgents(0, Crowd.NONE);
     private long term;
     /** Keys that may expire now; negative after a lease with more keys than allowed. */
     private int allowance;
@@ -87,6 +87,7 @@ public final class Lessor {
         term = leaderTerm;
         leadership++;
         electedAt = now;
+        agents = new ReturningAgents(now * TICK_MS, new Crowd(table.countWithInstances()));
         firstUntimed = Long.MIN_VALUE;
         startInheritedTimers();
     }
@@ -118,7 +119,6 @@ public final class Lessor {
     /** Stops all timers. Called when this member is no longer the leader. */
     public void resign() {
         term = 0;
-        agents = new ReturningAgents();
         firstUntimed = null;
         slots.clear();
         queue.clear();
@@ -157,7 +157,7 @@ public final class Lessor {
         }
         lease.deadline = Math.max(lease.deadline, deadline(now, lease.ttlSeconds));
         if (lease.inherited && lease.instanceCount > 0) {
-            agents.returned(now * TICK_MS, electedAt * TICK_MS, lease.ttlSeconds * 1_000);
+            agents.returned(now * TICK_MS, lease.ttlSeconds * 1_000);
         }
         lease.inherited = false;
         table.counts().renew();
@@ -215,7 +215,7 @@ public final class Lessor {
             Lease first = queue.first();
             if (first.deadline <= now && first.instanceCount > 0) {
                 Crowd crowd = new Crowd(table.countWithInstances());
-                long earliestMs = agents.earliestExpiryMs(first.ttlSeconds * 1_000, crowd);
+                long earliestMs = agents.earliestExpiryMs(now * TICK_MS, first.ttlSeconds * 1_000, crowd);
                 first.deadline = Math.max(first.deadline, earliestMs / TICK_MS);
             }
             if (first.deadline <= now) {

@@ -45,9 +45,9 @@ class LessorTest {
 
     @Test
     void instancesExpireOneTtlAfterTheQueuesAreEmpty() {
+        lessor.becomeLeader(5);
         agents(1_001);
         grant(2_000, 2);
-        lessor.becomeLeader(5);
         lessor.agentsWaiting();
         assertEquals(List.of(2_000L), ticks(3 * SECOND), "only the lease without instances");
         lessor.revoked(2_000);
@@ -60,6 +60,17 @@ class LessorTest {
 
         assertEquals(List.of(), ticks(10 * SECOND - 1));
         assertEquals(LeaseExpiry.MAX_LEASES, ticks(1).size());
+    }
+
+    @Test
+    void leaderThatHasHeardFromNoAgentWaitsForThem() {
+        agents(1_001);
+        lessor.becomeLeader(5);
+        assertEquals(List.of(), ticks(25 * SECOND));
+        LongStream.rangeClosed(1, 1_000).forEach(lessor::renew);
+        assertEquals(List.of(), ticks(6 * SECOND));
+        LongStream.rangeClosed(1, 1_000).forEach(lessor::renew);
+        assertEquals(List.of(1_001L), ticks(5 * SECOND));
     }
 
     @Test

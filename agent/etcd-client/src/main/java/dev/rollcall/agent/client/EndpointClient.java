@@ -49,6 +49,7 @@ public final class EndpointClient implements Backend {
     final Vertx vertx;
     final ClientOptions options;
     final ReceiveMemory memory;
+    final RoundTrip roundTrip = new RoundTrip(System::nanoTime);
     private final Endpoint endpoint;
     private final EndpointConnector connector;
     private final LongConsumer onAwait;
@@ -126,10 +127,16 @@ public final class EndpointClient implements Backend {
 
     /** Checks the endpoint's health, connecting if necessary. Fails if it is not serving, or sends nothing at all in time. */
     public Future<Void> probe() {
+        return probe(0);
+    }
+
+    /** @param patienceMs is added to the time limit */
+    Future<Void> probe(long patienceMs) {
+        long askedNanos = System.nanoTime();
         addPendingCalls(1);
         Promise<Void> outcome = Promise.promise();
-        SilenceTimer timer =
-                new SilenceTimer(this, options.probeTimeoutMs(), () -> outcome.tryFail(EtcdError.TIMEOUT.exception()));
+        SilenceTimer timer = new SilenceTimer(
+                this, options.probeTimeoutMs() + patienceMs, () -> outcome.tryFail(EtcdError.TIMEOUT.exception()));
         withConnectTimeout(connector.health(HEALTH), request -> request.end(WHOLE_SERVER))
                 .compose(request -> {
                     outcome.future().onFailure(cause -> request.cancel());
@@ -143,6 +150,7 @@ public final class EndpointClient implements Backend {
                     if (cause != null && !alive) {
                         return Future.<Void>failedFuture(cause);
                     }
+                    roundTrip.ended(askedNanos);
                     long waitMs = probeAfterMs;
                     responseReceived();
                     // Calls wait while there is no leader, when the members have least time for probes of all agents.
@@ -206,8 +214,10 @@ public final class EndpointClient implements Backend {
             return createCall(method, context);
         }
         Context caller = vertx.getOrCreateContext();
+        long askedNanos = System.nanoTime();
         return withConnectTimeout(connector.connection(), late -> {})
                 .compose(connection -> current.pass(connection, caller))
+                .onSuccess(admitted -> roundTrip.ended(askedNanos))
                 .compose(admitted -> createCall(method, context));
     }
 

@@ -22,7 +22,7 @@ final class EndpointProbes {
 
     /** Returns the time until an endpoint should be probed; at most 0 if that is due. */
     long msUntilDue(EndpointClient client) {
-        return client.msUntilSilent() + set.crowd().voterProbeDelayMs();
+        return client.msUntilSilent() + set.crowd().voterProbeDelayMs() + set.patienceMs(client);
     }
 
     /** Does nothing while a probe of this endpoint is running. */
@@ -30,8 +30,10 @@ final class EndpointProbes {
         if (!probing.add(client)) {
             return;
         }
-        SilenceTimer suspicion = new SilenceTimer(client, set.crowd().voterSuspectMs(), () -> onSuspect.accept(client));
-        client.probe().onComplete(alive -> {
+        long patienceMs = set.patienceMs(client);
+        SilenceTimer suspicion =
+                new SilenceTimer(client, set.crowd().voterSuspectMs() + patienceMs, () -> onSuspect.accept(client));
+        client.probe(patienceMs).onComplete(alive -> {
             suspicion.cancel();
             probing.remove(client);
             if (set.isClosed()) {

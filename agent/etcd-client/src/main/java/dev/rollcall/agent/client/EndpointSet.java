@@ -16,8 +16,6 @@ import org.jspecify.annotations.Nullable;
  * writes on the same member. On a failure it moves to the next endpoint that has not failed recently. Thread-safe.
  */
 final class EndpointSet {
-    private static final long MAX_BACKOFF_MS = 5_000;
-
     /** An endpoint and its state. */
     private final class Node {
         final EndpointClient client;
@@ -43,7 +41,7 @@ final class EndpointSet {
     }
 
     private Backoff newBackoff() {
-        return new Backoff(Math.min(crowd.reconnectMs(), MAX_BACKOFF_MS), MAX_BACKOFF_MS, random);
+        return new Backoff(crowd.reconnectMs(), crowd.maxReconnectMs(), random);
     }
 
     void markClosed() {
@@ -109,6 +107,11 @@ final class EndpointSet {
 
     Crowd crowd() {
         return crowd;
+    }
+
+    /** See {@link Crowd#patienceMs}. */
+    long patienceMs(EndpointClient client) {
+        return crowd.patienceMs(client.roundTrip.recentMs());
     }
 
     synchronized int size() {

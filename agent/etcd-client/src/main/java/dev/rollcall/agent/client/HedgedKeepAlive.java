@@ -169,8 +169,12 @@ final class HedgedKeepAlive implements StreamCall {
     }
 
     private long hedgeAfterMs() {
-        long assumedMs = ttlKnown ? 0 : endpoints.crowd().voterProbeDelayMs();
-        return Math.min(LONGEST_HEDGE_MS, shortestTtlMs / PARTS_OF_TTL + assumedMs);
+        long usualMs = Math.min(LONGEST_HEDGE_MS, shortestTtlMs / PARTS_OF_TTL);
+        if (!ttlKnown) {
+            // A new connection has no round trip yet, and many agents open theirs at the same time.
+            return usualMs + endpoints.crowd().patienceMs(LONGEST_HEDGE_MS);
+        }
+        return usualMs + Math.min(usualMs, endpoints.patienceMs(preferred));
     }
 
     /** Time since the oldest pending renewal was last sent. */

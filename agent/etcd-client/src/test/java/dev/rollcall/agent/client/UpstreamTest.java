@@ -501,6 +501,26 @@ class UpstreamTest {
     }
 
     @Test
+    void lateResponseToAProbeMakesManyAgentsPatient() {
+        FreezableProxy proxy = new FreezableProxy(server, ServerFixture.endpoint(server.serve(one)));
+        ClientOptions rareProbes = new ClientOptions(20_000, 20_000, 1 << 20, 1_000, 20_000, 20_000, 20_000);
+        EndpointClient client = new EndpointClient(server.vertx(), proxy.endpoint(), rareProbes);
+        server.closeLater(client::close);
+        server.call(client::probe);
+        proxy.freeze();
+        server.call(() -> {
+            Future<Void> probe = client.probe();
+            server.vertx().setTimer(300, id -> proxy.thaw());
+            return probe;
+        });
+
+        EndpointSet set = new EndpointSet(new Random(1));
+        assertEquals(0, set.patienceMs(client));
+        set.adaptTo(new Crowd(300));
+        assertTrue(set.patienceMs(client) > 2 * 300);
+    }
+
+    @Test
     void ownCallsWaitForALateResponseOfAMemberThatEndsCallsItself() {
         ClientOptions shortCalls = new ClientOptions(20_000, 200, 1 << 20, 1_000, 20_000, 20_000, 20_000);
         Upstream upstream = new Upstream(

@@ -44,7 +44,22 @@ public record Crowd(long agents) {
 
     /** Returns the first back-off after a failed connection. Faster attempts of thousands would slow down a voter that starts. */
     public long reconnectMs() {
-        return Math.max(100, agents);
+        return Math.max(100, Math.min(5_000, agents));
+    }
+
+    /** Returns the longest back-off for one voter. While all voters are down, up to 5,000 agents try each 330 times a second. */
+    public long maxReconnectMs() {
+        return Math.max(5_000, Math.min(15_000, 3 * agents));
+    }
+
+    /**
+     * Returns how much longer an agent bears the silence of a voter that was slow a moment ago. The probes, hedges and moves of many
+     * agents would make it slower still.
+     *
+     * @param roundTripMs of a recent request that needed no quorum
+     */
+    public long patienceMs(long roundTripMs) {
+        return isSmall() ? 0 : Math.min(4_000, 3 * roundTripMs);
     }
 
     /** Returns how much longer an agent waits for a response before it probes the voter, which the probes of many would slow down. */

@@ -1,0 +1,31 @@
+package dev.rollcall.agent.client;
+
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * The duration of the last request to an endpoint that needed no quorum: a probe, or the check of a new connection. It shows how
+ * long requests queue there. Thread-safe.
+ */
+final class RoundTrip {
+    /** An endpoint that is still slow after this time is probed again. */
+    static final long VALID_MS = 15_000;
+
+    private final LongSupplier nanoTime;
+    private long durationMs;
+    private long endedNanos;
+
+    RoundTrip(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+    }
+
+    synchronized void ended(long askedNanos) {
+        endedNanos = nanoTime.getAsLong();
+        durationMs = TimeUnit.NANOSECONDS.toMillis(endedNanos - askedNanos);
+    }
+
+    /** Returns 0 if there was no such request recently. */
+    synchronized long recentMs() {
+        return TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - endedNanos) < VALID_MS ? durationMs : 0;
+    }
+}
