@@ -186,7 +186,9 @@ public final class RecorderElection {
         long candidacy = candidacyTimer;
         shouldYield().otherwise(true).onSuccess(yields -> {
             if (candidacy == candidacyTimer) {
-                candidacyTimer = loop.after(yields ? MEMBERS_FIRST_MS : 0, this::tryToWrite);
+                long windowMs = store.untimed().pacing().crowd().candidacyMs();
+                long delayMs = MEMBERS_FIRST_MS + (windowMs == 0 ? 0 : loop.random().nextLong(windowMs));
+                candidacyTimer = loop.after(yields ? delayMs : 0, this::tryToWrite);
             }
         });
     }

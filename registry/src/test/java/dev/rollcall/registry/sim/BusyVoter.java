@@ -1,11 +1,12 @@
 package dev.rollcall.registry.sim;
 
+import dev.rollcall.common.crowd.AdmissionTicks;
 import dev.rollcall.common.crowd.AdmissionQueue;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
 /** One voter of a crowd: a processor that does its tasks in order, also those whose caller has given up, and its queue of agents. */
-final class BusyVoter {
+final class BusyVoter implements AdmissionTicks.Voter {
     private final Events events;
     private final Runnable onLongWait;
     private final Queue<Task> tasks = new ArrayDeque<>();
@@ -72,14 +73,15 @@ final class BusyVoter {
             Result result = tasks.remove().execute();
             workUs += result.costUs();
             freeAtUs += (long) (result.costUs() * slowdown);
-            later(Math.max(0, freeAtUs / 1_000 - events.nowMs()), () -> {
+            after(Math.max(0, freeAtUs / 1_000 - events.nowMs()), () -> {
                 result.send().run();
                 next();
             });
         }
     }
 
-    private void later(long delayMs, Runnable action) {
+    @Override
+    public void after(long delayMs, Runnable action) {
         int current = run;
         events.after(delayMs, () -> {
             if (current == run) {
@@ -96,23 +98,23 @@ final class BusyVoter {
     Runnable enter(Object connection, Runnable admit) {
         AdmissionQueue queue = admissions;
         if (queue.enter(connection, admit)) {
-            tickLater();
+            AdmissionTicks.start(queue, this);
         }
         return () -> queue.leave(connection, admit);
     }
 
-    private void tickLater() {
-        long dueMs = events.nowMs() + AdmissionQueue.TICK_MS;
-        later(
-                AdmissionQueue.TICK_MS,
-                () -> add(0, () -> {
-                    AdmissionQueue.Load load = admissions.tick(events.nowMs() - dueMs);
-                    if (load == AdmissionQueue.Load.LONG_WAIT) {
-                        onLongWait.run();
-                    }
-                    if (load != AdmissionQueue.Load.NONE) {
-                        tickLater();
-                    }
-                }));
+    @Override
+    public long nowMs() {
+        return events.nowMs();
+    }
+
+    @Override
+    public void afterWaitingCalls(Runnable task) {
+        add(0, task);
+    }
+
+    @Override
+    public void agentsWaiting() {
+        onLongWait.run();
     }
 }

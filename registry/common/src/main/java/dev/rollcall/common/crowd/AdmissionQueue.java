@@ -33,15 +33,14 @@ public final class AdmissionQueue {
 
     private final Map<Object, Place> waiting = new LinkedHashMap<>();
     private final Map<Object, Place> admitted = new HashMap<>();
-    private volatile boolean hasWaiting;
-    private boolean ticking;
+    private volatile boolean ticking;
     private int slots = MAX_SLOTS;
     private long now;
     private long admissions;
 
     /** What the owner has to do after a {@link #tick}. */
     public enum Load {
-        /** No agent waits, and the ticks end. */
+        /** No agent waits or catches up, and the ticks end. */
         NONE,
         SHORT_WAIT,
         /** The leader has to know it; see {@link ReturningAgents}. */
@@ -60,7 +59,7 @@ public final class AdmissionQueue {
      * Adds a request, which lasts until {@link #leave}.
      *
      * @param admit runs once when the agent may catch up, and must not call this queue
-     * @return whether the owner has to begin the ticks
+     * @return whether the owner has to start the {@link AdmissionTicks}
      */
     public synchronized boolean enter(Object connection, Runnable admit) {
         Place place = admitted.get(connection);
@@ -73,8 +72,8 @@ public final class AdmissionQueue {
         place.since = place.requests.isEmpty() ? now : place.since;
         place.requests.add(admit);
         admitNext();
-        boolean begins = hasWaiting && !ticking;
-        ticking |= begins;
+        boolean begins = !ticking;
+        ticking = true;
         return begins;
     }
 
@@ -88,9 +87,9 @@ public final class AdmissionQueue {
         }
     }
 
-    /** Notes a call on a connection. It costs nothing while no agent waits. */
+    /** Notes a call on a connection. It costs nothing while the queue is not in use. */
     public void called(Object connection) {
-        if (hasWaiting) {
+        if (ticking) {
             synchronized (this) {
                 Place place = admitted.get(connection);
                 if (place != null) {
@@ -110,12 +109,13 @@ public final class AdmissionQueue {
         slots = lateMs > LATE_MS ? Math.max(1, slots / 2) : Math.min(MAX_SLOTS, 2 * slots);
         admitted.values().removeIf(place -> now - place.lastCall > IDLE_TICKS || now - place.since > MAX_TICKS);
         admitNext();
-        ticking = hasWaiting;
-        if (!hasWaiting) {
+        ticking = !admitted.isEmpty();
+        if (!ticking) {
             slots = MAX_SLOTS;
             return Load.NONE;
         }
-        return now - waiting.values().iterator().next().since >= LONG_WAIT_TICKS ? Load.LONG_WAIT : Load.SHORT_WAIT;
+        long firstSince = waiting.isEmpty() ? now : waiting.values().iterator().next().since;
+        return now - firstSince >= LONG_WAIT_TICKS ? Load.LONG_WAIT : Load.SHORT_WAIT;
     }
 
     private void admitNext() {
@@ -129,7 +129,6 @@ public final class AdmissionQueue {
             admissions++;
             place.requests.forEach(Runnable::run);
         }
-        hasWaiting = !waiting.isEmpty();
     }
 
     /** Returns the number of agents that wait. */

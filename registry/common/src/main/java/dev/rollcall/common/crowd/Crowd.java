@@ -72,6 +72,14 @@ public record Crowd(long agents) {
         return isSmall() ? 500 : 2_000;
     }
 
+    /**
+     * Returns the time over which client agents stand for an election that no member has won. Two stand in each second, so that slow
+     * voters do not get the writes of all.
+     */
+    public long candidacyMs() {
+        return isSmall() ? 0 : Math.min(300_000, 500 * agents);
+    }
+
     /** Returns the limit of the wait of {@link ReturningAgents}. */
     public long maxExpiryDelayMs() {
         return Math.min(300_000, 100 * agents);

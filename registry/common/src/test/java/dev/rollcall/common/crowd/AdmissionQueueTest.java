@@ -20,8 +20,9 @@ class AdmissionQueueTest {
 
     @Test
     void admitsInOrderAsSlotsBecomeFree() {
-        IntStream.range(0, MAX_SLOTS).forEach(agent -> assertFalse(enter(agent), "no ticks while none waits"));
-        assertTrue(enter(100));
+        assertTrue(enter(0), "the first agent starts the ticks");
+        IntStream.range(1, MAX_SLOTS).forEach(agent -> assertFalse(enter(agent)));
+        assertFalse(enter(100));
         assertFalse(enter(101));
         assertFalse(enter(102));
         leave(101);
@@ -30,6 +31,8 @@ class AdmissionQueueTest {
         leave(5);
         leave(6);
         assertEquals(List.of(100, 102), admitted.subList(MAX_SLOTS, admitted.size()));
+        assertEquals(Load.SHORT_WAIT, queue.tick(0));
+        admitted.forEach(this::leave);
         assertEquals(Load.NONE, queue.tick(0));
     }
 

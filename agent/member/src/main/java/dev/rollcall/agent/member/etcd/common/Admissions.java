@@ -1,5 +1,6 @@
 package dev.rollcall.agent.member.etcd.common;
 
+import dev.rollcall.common.crowd.AdmissionTicks;
 import dev.rollcall.agent.base.net.DecodeQueue;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.member.api.LeaseClock;
@@ -28,7 +29,7 @@ public final class Admissions {
         Executor loop = runtime.loop();
         Runnable admit = () -> loop.execute(admitted);
         if (queue.enter(caller.remote(), admit)) {
-            tickLater();
+            AdmissionTicks.start(queue, new Voter());
         }
         return () -> queue.leave(caller.remote(), admit);
     }
@@ -38,18 +39,25 @@ public final class Admissions {
         queue.called(caller.remote());
     }
 
-    private void tickLater() {
-        long dueNanos = runtime.nanoTime() + TimeUnit.MILLISECONDS.toNanos(AdmissionQueue.TICK_MS);
-        runtime.setTimer(AdmissionQueue.TICK_MS, id -> DecodeQueue.afterWaitingInput(() -> tick(dueNanos)));
-    }
-
-    private void tick(long dueNanos) {
-        AdmissionQueue.Load load = queue.tick(TimeUnit.NANOSECONDS.toMillis(runtime.nanoTime() - dueNanos));
-        if (load == AdmissionQueue.Load.LONG_WAIT) {
-            leader.agentsWaiting();
+    private final class Voter implements AdmissionTicks.Voter {
+        @Override
+        public long nowMs() {
+            return TimeUnit.NANOSECONDS.toMillis(runtime.nanoTime());
         }
-        if (load != AdmissionQueue.Load.NONE) {
-            tickLater();
+
+        @Override
+        public void after(long delayMs, Runnable task) {
+            runtime.setTimer(delayMs, id -> task.run());
+        }
+
+        @Override
+        public void afterWaitingCalls(Runnable task) {
+            DecodeQueue.afterWaitingInput(task);
+        }
+
+        @Override
+        public void agentsWaiting() {
+            leader.agentsWaiting();
         }
     }
 
