@@ -187,7 +187,8 @@ public final class RecorderElection {
         shouldYield().otherwise(true).onSuccess(yields -> {
             if (candidacy == candidacyTimer) {
                 long windowMs = store.untimed().pacing().crowd().candidacyMs();
-                long delayMs = MEMBERS_FIRST_MS + (windowMs == 0 ? 0 : loop.random().nextLong(windowMs));
+                long delayMs =
+                        MEMBERS_FIRST_MS + (windowMs == 0 ? 0 : loop.random().nextLong(windowMs));
                 candidacyTimer = loop.after(yields ? delayMs : 0, this::tryToWrite);
             }
         });

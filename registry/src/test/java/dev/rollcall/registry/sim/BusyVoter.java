@@ -1,7 +1,7 @@
 package dev.rollcall.registry.sim;
 
-import dev.rollcall.common.crowd.AdmissionTicks;
 import dev.rollcall.common.crowd.AdmissionQueue;
+import dev.rollcall.common.crowd.AdmissionTicks;
 import java.util.ArrayDeque;
 import java.util.Queue;
 

@@ -38,6 +38,12 @@ class CrowdTest {
     }
 
     @Test
+    void twoOfManyAgentsStandForAnElectionInEachSecond() {
+        assertEquals(0, new Crowd(60).candidacyMs());
+        assertEquals(150_000, new Crowd(300).candidacyMs());
+    }
+
+    @Test
     void onlyManyAgentsArePatientWithASlowVoter() {
         assertEquals(0, new Crowd(60).patienceMs(1_000));
         assertEquals(6, new Crowd(300).patienceMs(2));
