@@ -1,5 +1,7 @@
 package dev.rollcall.agent.keyvalue;
 
+import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.WatchListener;
 import dev.rollcall.common.crowd.Crowd;
@@ -9,9 +11,12 @@ import dev.rollcall.common.store.KeySource;
 import dev.rollcall.common.store.Pacing;
 import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.storage.api.Event;
+import dev.rollcall.storage.api.MemberListRequest;
+import dev.rollcall.storage.api.MemberListResponse;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The queue of the voter that an etcd client uses. etcd and the voters of earlier releases refuse the request for a place.
@@ -26,24 +31,9 @@ public record VoterQueue(EtcdClient client, BooleanSupplier holdsStore, Supplier
             answers.ended(new UnsupportedOperationException("a member does not wait in its own queue"));
             return Pacing.Ticket.NONE;
         }
-        KeySource.Watch place = client.askForAdmission(new WatchListener() {
-            @Override
-            public void events(long revision, List<Event> none) {
-                answers.admitted();
-            }
-
-            @Override
-            public void compacted(long compactRevision) {
-                answers.ended(new HistoryLostException("the store takes the request for a watch"));
-            }
-
-            @Override
-            public void closed(Throwable cause) {
-                answers.ended(EtcdKeyValue.translate(cause));
-            }
-        });
-        var unused = place.opened().thenRun(answers::queued);
-        return place::close;
+        Place place = new Place(client, answers);
+        place.ask();
+        return place;
     }
 
     @Override
@@ -54,5 +44,57 @@ public record VoterQueue(EtcdClient client, BooleanSupplier holdsStore, Supplier
     @Override
     public Crowd crowd() {
         return agents.get();
+    }
+
+    /** One place in the queue. An agent with a user has no valid token at its start, nor after a restart of its voter. */
+    private static final class Place implements Pacing.Ticket, WatchListener {
+        private final EtcdClient client;
+        private final CatchUp.Answers answers;
+        private KeySource.@Nullable Watch request;
+        private boolean loggedIn;
+        private boolean left;
+
+        Place(EtcdClient client, CatchUp.Answers answers) {
+            this.client = client;
+            this.answers = answers;
+        }
+
+        synchronized void ask() {
+            if (!left) {
+                KeySource.Watch asked = client.askForAdmission(this);
+                request = asked;
+                var unused = asked.opened().thenRun(answers::queued);
+            }
+        }
+
+        @Override
+        public synchronized void close() {
+            left = true;
+            if (request != null) {
+                request.close();
+            }
+        }
+
+        @Override
+        public void events(long revision, List<Event> none) {
+            answers.admitted();
+        }
+
+        @Override
+        public void compacted(long compactRevision) {
+            answers.ended(new HistoryLostException("the store takes the request for a watch"));
+        }
+
+        @Override
+        public void closed(Throwable cause) {
+            if (loggedIn || !AuthenticatedBackend.needsLogin(String.valueOf(cause.getMessage()))) {
+                answers.ended(EtcdKeyValue.translate(cause));
+                return;
+            }
+            // Unlike a stream, a call waits for the login, and fails with its error.
+            loggedIn = true;
+            client.call(EtcdMethod.MEMBER_LIST, MemberListRequest.getDefaultInstance(), MemberListResponse.parser())
+                    .onComplete(members -> ask(), failure -> answers.ended(EtcdKeyValue.translate(failure)));
+        }
     }
 }

@@ -186,7 +186,8 @@ public final class AuthenticatedBackend implements Backend {
     }
 
     /** Whether a new token can resolve the refusal of a stream or a watch. That of a watch has no code, only this text. */
-    static boolean needsLogin(String reason) {
+    @API(status = API.Status.INTERNAL)
+    public static boolean needsLogin(String reason) {
         return LOGIN_REQUIRED.stream().map(EtcdError::text).anyMatch(reason::endsWith);
     }
 }

@@ -40,12 +40,16 @@ class AdmissionIT {
     private final List<EtcdClient> others = new ArrayList<>();
     private final int port = TestCluster.ports(1).get(0);
     private final AgentMonitor atAgent = new AgentMonitor(port);
+
+    @TempDir
+    private Path directory;
+
     private AgentProcess voter;
     private AgentProcess agent;
     private AgentMonitor atVoter;
 
     @BeforeEach
-    void startVoter(@TempDir Path directory) {
+    void startVoter() {
         voter = AgentProcess.singleVoter("voter", directory);
         atVoter = new AgentMonitor(voter.clientPort());
         agent = new AgentProcess(
@@ -104,6 +108,30 @@ class AdmissionIT {
         Await.until("the instance is registered", () -> createRevision() != 0);
     }
 
+    @Test
+    void agentWithAUserAsksAgainAfterItsLogin() throws Exception {
+        String passwords = "--directory=" + directory.resolve("passwords");
+        String endpoints = "--endpoints=127.0.0.1:" + voter.clientPort();
+        run("auth", "grant-service", "web", passwords, endpoints);
+        run("auth", "init", passwords, endpoints);
+        agent = new AgentProcess(
+                "agent",
+                directory,
+                List.of(
+                        "--join=127.0.0.1:" + voter.clientPort(),
+                        "--listen-client-urls=http://127.0.0.1:" + port,
+                        "--agent-user=web",
+                        "--agent-password-file=" + directory.resolve("passwords/web.password")));
+        agent.start();
+        atAgent.awaitReady();
+        assertTrue(atVoter.metric("rollcall_admissions_total") > 0);
+
+        voter.kill();
+        voter.start();
+        atVoter.awaitReady();
+        Await.until("it is admitted with a new token", () -> atVoter.metric("rollcall_admissions_total") > 0);
+    }
+
     private void takeAllSlots() {
         IntStream.range(0, AdmissionQueue.MAX_SLOTS).mapToObj(i -> connect()).forEach(other -> {
             others.add(other);
@@ -140,9 +168,13 @@ class AdmissionIT {
     }
 
     private String doctor() {
+        return run("doctor", "--endpoints", "127.0.0.1:" + port);
+    }
+
+    private static String run(String... words) {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
-        TestCommands.run(List.of("doctor", "--endpoints", "127.0.0.1:" + port), Map.of(), out, out);
+        TestCommands.run(List.of(words), Map.of(), out, out);
         return output.toString(StandardCharsets.UTF_8);
     }
 }

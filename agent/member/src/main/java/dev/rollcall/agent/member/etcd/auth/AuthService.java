@@ -269,8 +269,11 @@ public final class AuthService {
             throw new EtcdException(GrpcStatus.UNKNOWN, NO_PASSWORD);
         }
         Future<Boolean> matches = user == null
-                ? passwords.matchesNothing(request.getPassword())
-                : passwords.matches(request.getPassword(), user.getPassword().toStringUtf8());
+                ? passwords.matchesNothing(request.getName(), request.getPassword())
+                : passwords.matches(
+                        request.getName(),
+                        request.getPassword(),
+                        user.getPassword().toStringUtf8());
         return matches.map(correct -> {
             if (!correct || user == null) {
                 throw EtcdError.AUTH_FAILED.exception();

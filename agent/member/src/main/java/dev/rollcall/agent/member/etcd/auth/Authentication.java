@@ -42,7 +42,7 @@ public final class Authentication {
         int threads = Math.max(1, Platform.CURRENT.processors() / 2);
         this.workers =
                 new ReadWorkers(runtime, "passwords", threads, PASSWORD_CHECKS_MAX, limits.requestTimeoutMs(), 0);
-        this.passwords = new Passwords(workers, options.bcryptCost());
+        this.passwords = new Passwords(workers, new RecentLogins(runtime), options.bcryptCost());
         this.simpleTokens = new SimpleTokens(options.tokenTtl(), runtime::nanoTime, parts, limits, changed);
         MemberConfig.Jwt jwt = options.jwt();
         this.tokens = jwt == null

@@ -16,6 +16,7 @@ final class Passwords {
     private static final int SALT_BYTES = 16;
 
     private final ReadWorkers workers;
+    private final RecentLogins recent;
     private final int cost;
     /** Hash that no password matches, so that an unknown user takes as long as a wrong password. */
     private final String unknownUser;
@@ -23,7 +24,8 @@ final class Passwords {
     private final SecureRandom random = new SecureRandom();
 
     /** @param cost bcrypt's cost: the logarithm of the number of rounds */
-    Passwords(ReadWorkers workers, int cost) {
+    Passwords(ReadWorkers workers, RecentLogins recent, int cost) {
+        this.recent = recent;
         this.workers = workers;
         this.cost = cost;
         this.unknownUser = (cost < 10 ? "$2a$0" : "$2a$") + cost + "$" + ".".repeat(53);
@@ -44,10 +46,10 @@ final class Passwords {
         return workers.run(memory -> OpenBSDBCrypt.generate("2a", bytes, salt, cost));
     }
 
-    /** Whether the password has this hash. */
-    Future<Boolean> matches(String password, String hash) {
+    /** Whether the password has this hash, which is the user's. */
+    Future<Boolean> matches(String user, String password, String hash) {
         byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
-        return workers.run(memory -> matches(hash, bytes));
+        return recent.check(user, password, hash, () -> workers.run(memory -> matches(hash, bytes)));
     }
 
     /** A user can have a hash that is none, and then no password. */
@@ -60,7 +62,7 @@ final class Passwords {
     }
 
     /** Takes as long as {@link #matches}, for a user that does not exist. */
-    Future<Boolean> matchesNothing(String password) {
-        return matches(password, unknownUser).map(ignored -> false);
+    Future<Boolean> matchesNothing(String user, String password) {
+        return matches(user, password, unknownUser).map(ignored -> false);
     }
 }
