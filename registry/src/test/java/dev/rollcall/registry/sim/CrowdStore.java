@@ -68,7 +68,7 @@ final class CrowdStore {
                 startTimer(lease);
             }
             long nowMs = events.nowMs();
-            if (nowMs >= deadlinesMs.get(lease)
+            if (nowMs >= deadlinesMs.getOrDefault(lease, Long.MAX_VALUE)
                     && nowMs >= returning.earliestExpiryMs(nowMs, keys.ttl(lease) * 1_000, crowd)) {
                 onExpiry.accept(lease);
                 keys.expire(lease);

@@ -80,7 +80,10 @@ final class VoterLink implements CatchUp.Store {
     KeyValue keyValue() {
         return StoreLink.proxy(KeyValue.class, (link, method, arguments) -> switch (method.getName()) {
             case "pacing" -> pacing;
-            case "onConfirmed" -> onConfirmed = (LongConsumer) arguments[0];
+            case "onConfirmed" -> {
+                onConfirmed = (LongConsumer) arguments[0];
+                yield null;
+            }
             case "scan" -> scan((String) arguments[0], (Consumer<List<Pair>>) arguments[2]);
             case "watch", "watchLease" -> new BusyWatch(method, arguments);
             default -> call(method, arguments);
@@ -268,7 +271,7 @@ final class VoterLink implements CatchUp.Store {
     private final class BusyWatch implements Watch, WatchHandler {
         private final WatchHandler handler;
         private final Promise<Void> opened = Promise.promise();
-        private final Runnable fail = () -> closed(unavailable());
+        private final Runnable fail;
         private final List<Change> unsent = new ArrayList<>();
         private @Nullable Connection used;
         private @Nullable Watch open;
@@ -276,6 +279,7 @@ final class VoterLink implements CatchUp.Store {
         private boolean closed;
 
         BusyWatch(Method method, Object[] arguments) {
+            fail = () -> closed(unavailable());
             handler = (WatchHandler) arguments[arguments.length - 1];
             arguments[arguments.length - 1] = this;
             send(
