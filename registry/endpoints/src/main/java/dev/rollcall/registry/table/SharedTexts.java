@@ -80,7 +80,7 @@ final class SharedTexts {
                         details.users(),
                         details.override(),
                         details.origin(),
-                        held.apply(details.node()))))
+                        held.apply(details.node()), details.doubt(), details.failure())))
                 .build();
     }
 

@@ -21,7 +21,8 @@ public record Doubt(Reason reason, Reach reach) {
         NO_STORE("this agent reaches no quorum of the store"),
         LINK_LOST("the link to the site is lost"),
         SAVED("this agent has read the list from its disk"),
-        OWN_CHECK("the store lacks the latest status from this agent");
+        OWN_CHECK("the store lacks the latest status from this agent"),
+        AGENT_MISSING("its agent is missing");
 
         private final String explanation;
 
@@ -46,10 +47,12 @@ public record Doubt(Reason reason, Reach reach) {
         REACHED,
         /** No response, which may also be a fault of this agent's own network. */
         SILENT,
-        REFUSED;
+        REFUSED,
+        /** It accepts connections after it was dead for its TTL, so another program may have its address. */
+        REOPENED;
 
         public boolean hasFailed() {
-            return this == SILENT || this == REFUSED;
+            return this == SILENT || this == REFUSED || this == REOPENED;
         }
     }
 

@@ -13,6 +13,7 @@ import java.util.List;
  * @param override what operators have set; status, weight and tags of the instance include it
  * @param node the metadata and the checks of its host, as {@link NodeState#encode} returns them; the status includes these checks
  * @param doubt what the agent that holds the instance thinks of its record
+ * @param failure whether a critical instance may still serve
  */
 public record InstanceDetails(
         String reason,
@@ -23,7 +24,8 @@ public record InstanceDetails(
         InstanceOverride override,
         InstanceOrigin origin,
         String node,
-        Doubt doubt) {
+        Doubt doubt,
+        Failure failure) {
     public static final InstanceDetails NONE = new InstanceDetails("", List.of(), "");
 
     public InstanceDetails {
@@ -31,6 +33,20 @@ public record InstanceDetails(
         if (!agentAddress.isEmpty()) {
             agentAddress = HostPort.requireHost("agent address", agentAddress);
         }
+    }
+
+    /** Creates details without a {@link Failure}. */
+    public InstanceDetails(
+            String reason,
+            List<CheckSummary> checks,
+            ServiceAttributes attributes,
+            String agentAddress,
+            InstanceUsers users,
+            InstanceOverride override,
+            InstanceOrigin origin,
+            String node,
+            Doubt doubt) {
+        this(reason, checks, attributes, agentAddress, users, override, origin, node, doubt, Failure.NONE);
     }
 
     /** Creates the details of a confirmed record. */
@@ -95,36 +111,40 @@ public record InstanceDetails(
     }
 
     public InstanceDetails withDoubt(Doubt newDoubt) {
-        return new InstanceDetails(reason, checks, attributes, agentAddress, users, override, origin, node, newDoubt);
+        return new InstanceDetails(reason, checks, attributes, agentAddress, users, override, origin, node, newDoubt, failure);
+    }
+
+    public InstanceDetails withFailure(Failure newFailure) {
+        return new InstanceDetails(reason, checks, attributes, agentAddress, users, override, origin, node, doubt, newFailure);
     }
 
     public InstanceDetails withOrigin(InstanceOrigin newOrigin) {
-        return new InstanceDetails(reason, checks, attributes, agentAddress, users, override, newOrigin, node, doubt);
+        return new InstanceDetails(reason, checks, attributes, agentAddress, users, override, newOrigin, node, doubt, failure);
     }
 
     public InstanceDetails withChecks(List<CheckSummary> newChecks) {
-        return new InstanceDetails(reason, newChecks, attributes, agentAddress, users, override, origin, node, doubt);
+        return new InstanceDetails(reason, newChecks, attributes, agentAddress, users, override, origin, node, doubt, failure);
     }
 
     public InstanceDetails withAttributes(ServiceAttributes newAttributes) {
-        return new InstanceDetails(reason, checks, newAttributes, agentAddress, users, override, origin, node, doubt);
+        return new InstanceDetails(reason, checks, newAttributes, agentAddress, users, override, origin, node, doubt, failure);
     }
 
     public InstanceDetails withUsers(InstanceUsers newUsers) {
-        return new InstanceDetails(reason, checks, attributes, agentAddress, newUsers, override, origin, node, doubt);
+        return new InstanceDetails(reason, checks, attributes, agentAddress, newUsers, override, origin, node, doubt, failure);
     }
 
     public InstanceDetails withOverride(InstanceOverride newOverride) {
-        return new InstanceDetails(reason, checks, attributes, agentAddress, users, newOverride, origin, node, doubt);
+        return new InstanceDetails(reason, checks, attributes, agentAddress, users, newOverride, origin, node, doubt, failure);
     }
 
     /** Returns the details with another reason. */
     public InstanceDetails withReason(String newReason) {
-        return new InstanceDetails(newReason, checks, attributes, agentAddress, users, override, origin, node, doubt);
+        return new InstanceDetails(newReason, checks, attributes, agentAddress, users, override, origin, node, doubt, failure);
     }
 
     /** Returns the details with another address of the agent; empty for none. */
     public InstanceDetails withAgentAddress(String host) {
-        return new InstanceDetails(reason, checks, attributes, host, users, override, origin, node, doubt);
+        return new InstanceDetails(reason, checks, attributes, host, users, override, origin, node, doubt, failure);
     }
 }

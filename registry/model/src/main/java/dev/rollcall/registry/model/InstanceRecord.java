@@ -58,6 +58,9 @@ public final class InstanceRecord {
         if (details.external()) {
             record.put("external", true);
         }
+        if (details.failure() != Failure.NONE) {
+            record.put("portOpen", true);
+        }
         if (details.imported()) {
             record.put("imported", true);
         }

@@ -53,7 +53,10 @@ public enum Rank {
             case USABLE, WITHDRAWN -> "the split gives 0 % to " + Split.describe(split.partOf(instance));
             case UNPROVEN -> "no probe has reached it, and " + doubt;
             case SILENT -> "it does not respond to connections, and " + doubt;
-            case REFUSED -> "it refuses connections, and " + doubt;
+            case REFUSED ->
+                instance.details().doubt().reach() == Doubt.Reach.REOPENED
+                        ? "it was dead for its TTL, so another program may have its address, and " + doubt
+                        : "it refuses connections, and " + doubt;
             case NONE -> status.getsTraffic() ? "its address is invalid" : "it is " + status.text();
         };
     }

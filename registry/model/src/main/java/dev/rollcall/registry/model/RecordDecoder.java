@@ -68,7 +68,9 @@ final class RecordDecoder extends JsonReader {
         List<CheckSummary> checks = objects("checks", check -> new RecordDecoder(check).check());
         InstanceUsers by = InstanceUsers.of(users.text("registration"), users.text("drain"));
         InstanceOverride override = addedObject("override").override();
-        return new InstanceDetails(reason, checks, attributes, agentAddress, by, override, origin, nodeText());
+        boolean portOpen = Boolean.TRUE.equals(read("portOpen")) && status() == Status.CRITICAL;
+        Failure failure = portOpen ? Failure.PORT_OPEN : Failure.NONE;
+        return new InstanceDetails(reason, checks, attributes, agentAddress, by, override, origin, nodeText(), Doubt.NONE, failure);
     }
 
     private CheckSummary check() {

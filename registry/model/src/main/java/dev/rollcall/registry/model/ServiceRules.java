@@ -12,8 +12,10 @@ import org.jspecify.annotations.Nullable;
  * @param failover null if the default rule of the site applies
  * @param user the user of the last change; empty without authentication
  * @param problem why the stored rules are ignored; empty if they apply
+ * @param protectBelow while a smaller percentage of the instances pass their checks, those with {@link Failure#PORT_OPEN} keep
+ *     their traffic; 0 for never
  */
-public record ServiceRules(Split split, @Nullable Failover failover, String user, String problem) {
+public record ServiceRules(Split split, @Nullable Failover failover, String user, String problem, int protectBelow) {
     public static final ServiceRules NONE = new ServiceRules(Split.NONE, null, "", "");
 
     /** Takes the place of the id in the key. No instance has this id, and it sorts before all of them. */
@@ -22,6 +24,15 @@ public record ServiceRules(Split split, @Nullable Failover failover, String user
     private static final int MAX_CHARACTERS = 32 << 10;
     private static final int OBJECT_BYTES = 300;
     private static final int PART_BYTES = 100;
+
+    public ServiceRules {
+        Validation.check(protectBelow >= 0 && protectBelow <= 100, "the share is %s %: use 1 to 100", protectBelow);
+    }
+
+    /** Creates rules that keep no failing instances. */
+    public ServiceRules(Split split, @Nullable Failover failover, String user, String problem) {
+        this(split, failover, user, problem, 0);
+    }
 
     public static String key(String service) {
         return InstanceRecord.instanceKey(service, ID);
@@ -42,7 +53,7 @@ public record ServiceRules(Split split, @Nullable Failover failover, String user
                     value.length() <= MAX_CHARACTERS, "the record has more than %s characters", MAX_CHARACTERS);
             JsonReader json = new JsonReader(JsonReader.parseObject("the record", value)).require("split");
             Failover failover = json.has("failover") ? Failover.decode(json.child("failover")) : null;
-            return new ServiceRules(Split.decode(json.object("split")), failover, json.text("user"), "");
+            return new ServiceRules(Split.decode(json.object("split")), failover, json.text("user"), "", json.number("protectBelow", 0));
         } catch (InvalidServiceException invalid) {
             return new ServiceRules(Split.NONE, null, "", String.valueOf(invalid.getMessage()));
         }
@@ -53,20 +64,27 @@ public record ServiceRules(Split split, @Nullable Failover failover, String user
         if (failover != null) {
             json.put("failover", failover.encode());
         }
+        if (protectBelow > 0) {
+            json.put("protectBelow", protectBelow);
+        }
         return user.isEmpty() ? json : json.put("user", user);
     }
 
     public ServiceRules withSplit(Split newSplit, String byUser) {
-        return new ServiceRules(newSplit, failover, byUser, "");
+        return new ServiceRules(newSplit, failover, byUser, "", protectBelow);
     }
 
     public ServiceRules withFailover(@Nullable Failover rule, String byUser) {
-        return new ServiceRules(split, rule, byUser, "");
+        return new ServiceRules(split, rule, byUser, "", protectBelow);
+    }
+
+    public ServiceRules withProtectBelow(int percent, String byUser) {
+        return new ServiceRules(split, failover, byUser, "", percent);
     }
 
     /** Whether there is neither a rule nor a problem to keep. */
     public boolean isEmpty() {
-        return split.isEmpty() && failover == null && problem.isEmpty();
+        return split.isEmpty() && failover == null && protectBelow == 0 && problem.isEmpty();
     }
 
     /** Returns the instances that get traffic, in their order. {@link Instance#effectiveWeight} of each includes the split. */
