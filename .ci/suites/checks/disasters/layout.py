@@ -1,7 +1,7 @@
 """What runs where before a disaster."""
 
 import os
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -22,6 +22,9 @@ class Node:
     serves: bool = False  # has an instance of the service "web"
     spring: bool = False  # that instance is a Spring application, which registers itself
     http_check: bool = False  # instead of the default TCP check
+    unchecked: bool = False  # the instance has no check at all
+    work_seconds: float = 0  # of each request; with it, the instance has one worker and an accept queue of 100
+    joins_later: bool = False  # the disaster starts its instance
     flags: tuple[str, ...] = ()  # further flags of Rollcall's agent
 
 
@@ -31,6 +34,12 @@ class Layout:
     commands: tuple[str, ...] = ()  # of Rollcall, which set the rules at east
     secure: bool = False  # TLS and authentication at each site and on the link
     target: str = "web"  # whose list is observed
+    preload: Path | None = None  # the source of a library of devices.py, which all agents load
+
+    def with_control(self) -> "Layout":
+        """Adds a second reader, "control". It is like the gateway's agent, but lists only what the store has."""
+        gateway = self.node("gateway")
+        return replace(self, nodes=[*self.nodes, replace(gateway, name="control", flags=(*gateway.flags, "--protection=off"))])
 
     def node(self, name: str) -> Node:
         return next(node for node in self.nodes if node.name == name)

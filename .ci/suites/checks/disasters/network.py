@@ -9,6 +9,7 @@ import socket
 import subprocess
 import time
 from collections.abc import Callable, Iterable
+from itertools import product
 from pathlib import Path
 
 ROUTER = "10.0.0.1"
@@ -79,6 +80,9 @@ class Host:
         for program in programs:
             os.killpg(self.programs[program].pid, signal.SIGSTOP)
 
+    def thaw(self, program: str) -> None:
+        os.killpg(self.programs[program].pid, signal.SIGCONT)
+
     def kill(self, *programs: str) -> None:
         processes = [self.programs.pop(program) for program in programs]
         for process in processes:
@@ -103,8 +107,17 @@ class Network:
                f"route add default via {ROUTER} dev eth0 onlink")
 
     def cut(self, side: list[Host], other: list[Host]) -> None:
-        ip(self._router, *(f"rule add from {source.address} to {target.address} blackhole"
-                           for one in side for two in other for source, target in [(one, two), (two, one)]))
+        self._change_rules("add", [*product(side, other), *product(other, side)])
+
+    def heal(self, side: list[Host], other: list[Host]) -> None:
+        self._change_rules("delete", [*product(side, other), *product(other, side)])
+
+    def drop(self, sources: list[Host], targets: list[Host]) -> None:
+        """Cuts one direction only."""
+        self._change_rules("add", product(sources, targets))
+
+    def _change_rules(self, verb: str, routes: Iterable[tuple[Host, Host]]) -> None:
+        ip(self._router, *(f"rule {verb} from {source.address} to {target.address} blackhole" for source, target in routes))
 
     def isolate(self, side: list[Host]) -> None:
         self.cut(side, [host for host in self.hosts.values() if host not in side])

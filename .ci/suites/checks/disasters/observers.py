@@ -10,14 +10,18 @@ import re
 import socket
 import threading
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+from typing import Self
 
 from .agents import Agents
 from .clients import CLIENTS
+from .network import Host
 
 REQUESTS_PER_SECOND = 5
 DEADLINE_SECONDS = 3
+MOST_IN_FLIGHT = 500
 POLL_SECONDS = 0.05
 ETH_P_ALL = 3
 
@@ -34,6 +38,24 @@ def stop(*observers: Observer) -> None:
     for observer in observers:
         if observer.is_alive():
             observer.join()
+
+
+class Repetition(Observer):
+    """Repeats a fault until it is stopped, or until the end of a "with" statement."""
+
+    def __init__(self, fault: Callable[[], None]) -> None:
+        super().__init__()
+        self._fault = fault
+
+    def run(self) -> None:
+        while not self.done.is_set():
+            self._fault()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        stop(self)
 
 
 @dataclass(frozen=True)
@@ -54,16 +76,18 @@ class Load(Observer):
         self.client = client
         self.requests: list[Request] = []  # in the order of their ends
         self.paused = False
+        self.rate: float = REQUESTS_PER_SECOND
+        self.deadline: float = DEADLINE_SECONDS
 
     def run(self) -> None:
         # Alternating methods would send all POSTs to one of two instances.
         order = random.Random(0)
         methods = (method for _ in itertools.count() for method in order.sample(["GET", "POST"], 2))
         due = time.monotonic()
-        with ThreadPoolExecutor(4 * REQUESTS_PER_SECOND * DEADLINE_SECONDS) as pool:
+        with ThreadPoolExecutor(MOST_IN_FLIGHT) as pool:
             for number, method in enumerate(methods):
                 # A late thread does not catch up, because a burst would raise the number of failed requests.
-                due = max(due + 1 / REQUESTS_PER_SECOND, time.monotonic())
+                due = max(due + 1 / self.rate, time.monotonic())
                 if self.done.wait(due - time.monotonic()):
                     return
                 if not self.paused:
@@ -74,32 +98,42 @@ class Load(Observer):
         count = 5 * REQUESTS_PER_SECOND
         return {request.instance for request in self.requests[-count:]} if len(self.requests) >= count else {None}
 
+    def began_in(self, start: float, seconds: float) -> list[Request]:
+        return [request for request in self.requests if start <= request.began < start + seconds]
+
     def _send(self, method: str, request_id: str) -> None:
-        began = time.monotonic()
+        began, deadline = time.monotonic(), self.deadline
         try:
-            with contextlib.closing(http.client.HTTPConnection(*CLIENTS[self.client].address(), DEADLINE_SECONDS)) as connection:
+            with contextlib.closing(http.client.HTTPConnection(*CLIENTS[self.client].address(), deadline)) as connection:
                 connection.request(method, f"/web/{request_id}", b"order" if method == "POST" else None, {"Host": "web"})
                 response = connection.getresponse()
                 status, text = response.status, response.read().decode(errors="replace")
         except (OSError, http.client.HTTPException) as error:
             status, text = 0, repr(error)
         ended = time.monotonic()
-        served = status == 200 and ended - began <= DEADLINE_SECONDS
+        served = status == 200 and ended - began <= deadline
         self.requests.append(Request(request_id, method, began, ended, text if served else None, f"{status} {text[:200]!r}"))
 
 
 class ListPoller(Observer):
     """Records each change of the list, as the names of its hosts. An error counts as a list with its text as the only name."""
 
-    def __init__(self, agents: Agents) -> None:
+    def __init__(self, agents: Agents, host: Host) -> None:
         super().__init__()
         self.changes = [(time.monotonic(), {"no response"})]
         self._agents = agents
+        self._host = host
 
     def current(self) -> set[str]:
         return self.changes[-1][1]
 
+    def periods(self) -> list[tuple[float, float, set[str]]]:
+        """Returns the start and the end of each list."""
+        changes = [*self.changes, (time.monotonic(), set())]
+        return [(start, end, listed) for (start, listed), (end, _) in itertools.pairwise(changes)]
+
     def run(self) -> None:
+        self._host.enter()
         names = {host.address: name for name, host in self._agents.network.hosts.items()}
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self._agents.port, 10)) as agent:
             while not self.done.wait(POLL_SECONDS):

@@ -12,13 +12,14 @@ from pathlib import Path
 
 from .agents import Agents
 from .clients import CLIENTS
+from .figures import Reading
 from .network import DrillError, Network
-from .rows import NEVER_WRONG, WEST, Row
+from .observers import ListPoller
+from .rows import NEVER_WRONG, WEST, Control, Row
 from .stage import Stage
 
 PRELUDE_SECONDS = 20
-WINDOW_SECONDS = 40  # in which failed requests are counted
-OUTCOME_SECONDS = 60  # after which a wrong list or a failing client fails the row
+SAME_TIME_SECONDS = 1  # by which two readers can differ on one change of the store
 
 
 @dataclass(frozen=True)
@@ -31,6 +32,8 @@ class Failures:
 @dataclass
 class Result:
     wrong_for: float | None = None  # infinite if the list did not become right; None if the row could not be played
+    control_wrong_for: float | None = None  # the same at a reader with --protection=off
+    readings: list[Reading] = field(default_factory=list)
     failures: dict[str, Failures] = field(default_factory=dict)
     problems: list[str] = field(default_factory=list)
 
@@ -40,7 +43,8 @@ class Play:
         self.row = row
         self.directory = directory
         self.result = Result()
-        self._stage = Stage(product(executable, Network(directory, (node.name for node in row.layout.nodes)), row.layout), clients)
+        layout = row.layout.with_control() if row.control else row.layout
+        self._stage = Stage(product(executable, Network(directory, (node.name for node in layout.nodes)), layout), clients)
 
     def prepare(self) -> None:
         if not self._attempt(self._start):
@@ -66,7 +70,7 @@ class Play:
     def _await_health(self) -> None:
         stage = self._stage
         healthy = self.row.before or {node.name for node in self.row.layout.nodes if node.serves and node.site == "east"}
-        stage.network.until(f"the list is {sorted(healthy)}", lambda: stage.poller.current() == healthy)
+        stage.await_list(healthy)
         try:
             stage.network.until(f"all clients use {sorted(healthy)}", lambda: not self._astray(healthy))
         except DrillError as error:
@@ -76,19 +80,21 @@ class Play:
         with contextlib.closing(self._stage) as stage:
             stage.gateway.enter()
             self._await_health()
-            began = time.monotonic()
+            stage.began_at = time.monotonic()
             if self.row.prelude:
                 self.row.prelude(stage)
                 time.sleep(PRELUDE_SECONDS)
             stage.struck_at = time.monotonic()
             self.row.disaster(stage)
-            time.sleep(max(0, stage.struck_at + WINDOW_SECONDS - time.monotonic()))
-            while (problems := self._wrong_outcomes()) and time.monotonic() < stage.struck_at + OUTCOME_SECONDS:
+            time.sleep(max(0, stage.struck_at + self.row.window - time.monotonic()))
+            while (problems := self._wrong_outcomes()) and time.monotonic() < stage.struck_at + self.row.outcome_seconds():
                 time.sleep(0.2)
             stage.network.check_programs()
-        self.result.problems += problems
+            self.result.readings = [figure(stage) for figure in self.row.also]
+        self.result.problems += problems + [reading.text for reading in self.result.readings if not reading.acceptable]
         self._judge_list()
-        self._judge_requests(began)
+        self._judge_control()
+        self._judge_requests()
         self._judge_posts()
 
     def _astray(self, instances: set[str]) -> list[str]:
@@ -97,25 +103,38 @@ class Play:
                 for client, load in self._stage.loads.items() if (recent := load.recent_instances()) != instances]
 
     def _wrong_outcomes(self) -> list[str]:
-        listed = self._stage.poller.current()
-        if not self.row.is_right(listed):
-            return [f"the list is {sorted(listed)} instead of {sorted(self.row.right)}"]
-        return [] if listed & self.row.tolerated else self._astray(self.row.right)
+        for poller in self._stage.poller, *self._stage.controls:
+            if not self.row.is_right(listed := poller.current()):
+                return [f"the list is {sorted(listed)} instead of {sorted(self.row.right)}"]
+        return [] if self._stage.poller.current() & self.row.tolerated else self._astray(self.row.right)
+
+    def _wrong_for(self, poller: ListPoller) -> float:
+        right_since = math.inf
+        for moment, listed in poller.changes:
+            right_since = min(right_since, moment) if self.row.is_right(listed) else math.inf
+        return max(0, right_since - self._stage.struck_at)
 
     def _judge_list(self) -> None:
-        right_since = math.inf
-        for moment, listed in self._stage.poller.changes:
-            right_since = min(right_since, moment) if self.row.is_right(listed) else math.inf
-        self.result.wrong_for = max(0, right_since - self._stage.struck_at)
+        self.result.wrong_for = self._wrong_for(self._stage.poller)
         if self.row.seconds == NEVER_WRONG and self.result.wrong_for:
             self.result.problems.append("the list has changed")
 
-    def _judge_requests(self, began: float) -> None:
+    def _judge_control(self) -> None:
+        """The control's list changes when the lease ends. Unlike a time, the order of the two changes does not depend on the machine."""
+        for control in self._stage.controls:
+            self.result.control_wrong_for = self._wrong_for(control)
+            lead = self.result.control_wrong_for - self._wrong_for(self._stage.poller)
+            if self.row.control is Control.SOONER and lead < SAME_TIME_SECONDS:
+                self.result.problems.append("the dead instance was listed until its lease ended")
+            if self.row.control is Control.NO_SOONER and lead > SAME_TIME_SECONDS:
+                self.result.problems.append(f"the serving instance has left the list {lead:.1f} s before its lease ended")
+
+    def _judge_requests(self) -> None:
         stage = self._stage
         lost = {host.address for host in stage.lost}
         for name, load in stage.loads.items():
             failed = [request for request in load.requests
-                      if not request.instance and request.ended > began and request.began < stage.struck_at + WINDOW_SECONDS]
+                      if not request.instance and request.ended > stage.began_at and request.began < stage.struck_at + self.row.window]
             sent = sum(bool(stage.capture.destinations[request.id] & lost) for request in failed)
             avoidable = len(failed) - sent
             if self.row.right == WEST and not CLIENTS[name].has_standby:
@@ -140,6 +159,7 @@ class Play:
     def _write_timeline(self) -> None:
         stage = self._stage
         events = [(moment, f"list {sorted(listed)}") for moment, listed in stage.poller.changes]
+        events += [(moment, f"control's list {sorted(listed)}") for control in stage.controls for moment, listed in control.changes]
         events.append((stage.struck_at, f"disaster at {time.ctime(time.time() - time.monotonic() + stage.struck_at)}"))
         for request in (request for load in stage.loads.values() for request in load.requests):
             sent_to = [name for name, host in stage.network.hosts.items() if host.address in stage.capture.destinations[request.id]]

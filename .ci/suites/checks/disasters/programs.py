@@ -7,7 +7,8 @@ programs.py grpc-channels ...       the same with a new channel for each call
 A TARGET that begins with "ipv4:" is a list of addresses, for a channel with gRPC's defaults. A call has a deadline of 3 s, or the
 seconds in the file "deadline".
 
-An instance responds with 500 while its directory has the file "failing". For /health, that file is "unhealthy".
+An instance responds with 500 while its directory has the file "failing". For /health, that file is "unhealthy". If the file
+"work" exists at its start, it has one worker, and each request except /health takes the seconds in that file.
 """
 
 import http.server
@@ -15,6 +16,7 @@ import importlib
 import os
 import socketserver
 import sys
+import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -45,9 +47,13 @@ def serve(port: int, respond: Callable[[str, str], tuple[int, str]], one_worker:
 
 
 def instance(name: str, with_grpc: bool) -> None:
+    work_seconds = float(Path("work").read_text()) if os.path.exists("work") else 0
+
     def respond(method: str, request_id: str) -> tuple[int, str]:
         if method == "POST":
             os.write(sys.stdout.fileno(), f"executed {request_id}\n".encode())
+        if work_seconds and request_id != "health":
+            time.sleep(work_seconds)
         return 500 if os.path.exists("unhealthy" if request_id == "health" else "failing") else 200, name
 
     if with_grpc:
@@ -57,7 +63,7 @@ def instance(name: str, with_grpc: bool) -> None:
         server = grpc.server(ThreadPoolExecutor(), [grpc.method_handlers_generic_handler("Drill", {"Call": call})])
         server.add_insecure_port("0.0.0.0:9090")
         server.start()
-    serve(8080, respond)
+    serve(8080, respond, one_worker=work_seconds > 0)
 
 
 def grpc_client(port: int, target: str, new_channels: bool) -> None:

@@ -3,16 +3,20 @@
 import math
 
 from .clients import CLIENTS
-from .play import OUTCOME_SECONDS, Failures, Result
+from .play import Failures, Result
 from .rows import NEVER_WRONG, Row
 
 
-def duration(result: Result | None) -> str:
+def seconds(row: Row, wrong_for: float | None) -> str:
+    if wrong_for is None:
+        return ""
+    return f"over {row.outcome_seconds()} s" if math.isinf(wrong_for) else f"{wrong_for:.1f} s"
+
+
+def duration(row: Row, result: Result | None) -> str:
     if result is None:
         return ""
-    if result.wrong_for is None:
-        return "**not played**"
-    return f"over {OUTCOME_SECONDS} s" if math.isinf(result.wrong_for) else f"{result.wrong_for:.1f} s"
+    return "**not played**" if result.wrong_for is None else seconds(row, result.wrong_for)
 
 
 def time_limit(row: Row) -> str:
@@ -28,10 +32,14 @@ def failures_limit(row: Row) -> str:
 
 def time_cell(row: Row, result: Result) -> str:
     if result.wrong_for is None:
-        return duration(result)
+        return duration(row, result)
     if row.seconds is None:
         return ""
-    return f"**{duration(result)}, late**" if round(result.wrong_for, 1) > row.seconds else duration(result)
+    return f"**{duration(row, result)}, late**" if round(result.wrong_for, 1) > row.seconds else duration(row, result)
+
+
+def readings_cell(result: Result) -> str:
+    return "; ".join(reading.text if reading.acceptable else f"**{reading.text}**" for reading in result.readings)
 
 
 def failures_cell(failures: Failures | None) -> str:
@@ -48,7 +56,9 @@ def table(rows: list[Row], rollcall: dict[str, Result], consul: dict[str, Result
         "Disaster": [row.title for row in rows],
         "Must: list right in": [time_limit(row) for row in rows],
         "Wrong list for": [time_cell(row, rollcall[row.name]) for row in rows if rollcall],
-        "With Consul": [duration(consul.get(row.name)) for row in rows],
+        "With `--protection=off`": [seconds(row, rollcall[row.name].control_wrong_for) for row in rows if rollcall],
+        "With Consul": [duration(row, consul.get(row.name)) for row in rows],
+        "Also": [readings_cell(rollcall[row.name]) for row in rows if rollcall],
         "Must: a gateway fails at most": [failures_limit(row) for row in rows if rollcall],
     }
     for name, client in CLIENTS.items():

@@ -6,6 +6,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from . import devices
 from .agents import Agents
 from .layout import CHECKOUT, HEALTH_URL, Node
 from .network import Host
@@ -22,7 +23,7 @@ class Rollcall(Agents):
             if not node.voter:
                 self.start(node)
         for node in self.layout.nodes:
-            if node.serves:
+            if node.serves and not node.joins_later:
                 self.network.until(f"the instance of {node.name} is listed", partial(self._is_listed, node))
         if "west" in sites:
             self._link()
@@ -48,11 +49,15 @@ class Rollcall(Agents):
             flags += [f"--zone={node.zone}"]
         if node.name == "gateway":
             flags += ["--dns-listen=127.0.0.1:8600"]
-        if node.serves and not node.spring:
+        if node.unchecked:
+            (host.directory / "services.yaml").write_text("services:\n  - {name: web, port: 8080, checks: []}\n")
+            flags += ["--services-file=services.yaml"]
+        elif node.serves and not node.spring:
             flags += ["--service=web", "--service-port=8080", "--service-port=rpc=9090", "--service-tag=traefik.enable=true"]
         if node.http_check:
             flags += [f"--check={HEALTH_URL}"]
-        host.start("agent", self.executable, "agent", *flags)
+        preload = devices.preload(host, self.layout.preload) if self.layout.preload else []
+        host.start("agent", *preload, self.executable, "agent", *flags)
 
     def restart_signal(self) -> signal.Signals:
         unit = (CHECKOUT / "deploy/systemd/rollcall.service").read_text()

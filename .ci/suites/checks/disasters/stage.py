@@ -3,13 +3,14 @@
 import signal
 import sys
 import time
+from collections.abc import Callable
 
 from . import applications
 from .agents import Agents
 from .clients import CLIENTS, Launcher
-from .layout import GRPC_PYTHON, HERE
+from .layout import GRPC_PYTHON, HERE, Node
 from .network import Host, listens
-from .observers import DEADLINE_SECONDS, Capture, ListPoller, Load, stop
+from .observers import DEADLINE_SECONDS, REQUESTS_PER_SECOND, Capture, ListPoller, Load, Repetition, stop
 
 DRAIN_SECONDS = 3
 
@@ -19,37 +20,72 @@ class Stage:
         self.agents = agents
         self.network = agents.network
         self.gateway = self.network.hosts["gateway"]
-        self.poller = ListPoller(agents)
+        self.poller = ListPoller(agents, self.gateway)
+        self.controls = [ListPoller(agents, host) for name, host in self.network.hosts.items() if name == "control"]
         self.capture = Capture()
         self.loads = {client: Load(client) for client in clients}
         self.lost: list[Host] = []  # whose instances cannot respond
+        self.began_at = time.monotonic()  # of the first event
         self.struck_at = time.monotonic()  # from which times count
+        self._repetitions: list[Repetition] = []
 
     def start(self) -> None:
         self.gateway.enter()
-        python, protocols = (GRPC_PYTHON, ["grpc"]) if "grpc" in self.loads else (sys.executable, [])
         for node in self.agents.layout.nodes:
-            host = self.network.hosts[node.name]
-            if node.spring:
-                host.start("instance", *applications.service(node.name))
-            elif node.serves:
-                host.start("instance", python, HERE / "programs.py", "instance", node.name, *protocols)
+            if node.serves and not node.joins_later:
+                self.start_instance(node)
         self.agents.start_all()
         for client in self.loads:
             self._start_client(client)
-        for observer in self.poller, self.capture, *self.loads.values():
+        for observer in self.poller, *self.controls, self.capture, *self.loads.values():
             observer.start()
 
     def close(self) -> None:
         """Waits for the requests in flight, and ends all programs."""
-        stop(self.poller, *self.loads.values())
+        stop(self.poller, *self.controls, *self.loads.values(), *self._repetitions)
         stop(self.capture)
         self.network.close()
+
+    def start_instance(self, node: Node, name: str = "") -> None:
+        """Starts a host's instance, or another service with this name at its address."""
+        host = self.network.hosts[node.name]
+        python, protocols = (GRPC_PYTHON, ["grpc"]) if "grpc" in self.loads else (sys.executable, [])
+        (host.directory / "work").write_text(str(node.work_seconds))
+        if node.spring:
+            host.start("instance", *applications.service(node.name))
+        else:
+            host.start("instance", python, HERE / "programs.py", "instance", name or node.name, *protocols)
+
+    def await_list(self, names: set[str]) -> None:
+        self.network.until(f"the list is {sorted(names)}", lambda: all(each.current() == names for each in [self.poller, *self.controls]))
+
+    def repeat(self, fault: Callable[[], None]) -> Repetition:
+        """Repeats a fault in the background, at most until the row ends."""
+        self._repetitions.append(repetition := Repetition(fault))
+        repetition.start()
+        return repetition
+
+    def set_rate(self, rate: float, deadline: float = DEADLINE_SECONDS) -> None:
+        for load in self.loads.values():
+            load.rate, load.deadline = rate, deadline
+
+    def overload(self, factor: float, seconds: float, deadline: float) -> None:
+        """Sends this multiple of what the instances can serve. The longer deadline stays, because their queues outlast the load."""
+        self.set_rate(factor * sum(1 / node.work_seconds for node in self.agents.layout.nodes if node.serves), deadline)
+        time.sleep(seconds)
+        self.set_rate(REQUESTS_PER_SECOND, deadline)
 
     def vanish(self, *names: str) -> None:
         self.isolate(*names)
         for host in self._hosts(names):
             host.kill(*host.programs)
+
+    def kill_pod(self, name: str) -> None:
+        """Kills an instance with its agent, and removes their address. The voters see the connection close, and no probe is refused."""
+        host, voters = self.network.hosts[name], self.agents.voters("east")
+        self.network.cut([host], [other for other in self.network.hosts.values() if other not in [host, *voters]])
+        self.kill(name)
+        self.network.cut([host], voters)
 
     def isolate(self, *names: str) -> None:
         self.network.isolate(self._lose(names))
@@ -62,12 +98,19 @@ class Stage:
             host.kill(*programs)
 
     def freeze(self, *names: str, programs: tuple[str, ...] = ("agent", "instance")) -> None:
-        for host in self._lose(names):
+        for host in self._lose(names) if "instance" in programs else self._hosts(names):
             host.freeze(*programs)
 
     def make(self, name: str, state: str) -> None:
         """Makes an instance "failing" or "unhealthy"; see programs.py."""
         (self.network.hosts[name].directory / state).touch()
+
+    def fail_checks(self, *names: str, seconds: float) -> None:
+        for name in names:
+            self.make(name, "unhealthy")
+        time.sleep(seconds)
+        for host in self._hosts(names):
+            (host.directory / "unhealthy").unlink()
 
     def drain(self, name: str) -> None:
         self.agents.drain(self.network.hosts[name])
