@@ -14,6 +14,7 @@ import io.vertx.core.http.HttpVersion;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.ConnectOptions;
 import io.vertx.core.net.NetClient;
+import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
 import java.net.UnknownHostException;
@@ -38,6 +39,8 @@ final class CheckConnections {
      * differ only in this setting as equal, and could reuse them for checks that verify.
      */
     private final Clients trustingAll;
+    /** The client of {@link #connects}. */
+    private final NetClient portProbes;
 
     /** One client for each protocol. */
     private record Clients(HttpClientAgent http2, NetClient tcp) {
@@ -60,11 +63,22 @@ final class CheckConnections {
         this.hosts = hosts;
         this.verifying = Clients.create(loop.vertx());
         this.trustingAll = Clients.create(loop.vertx());
+        this.portProbes = abortsHandshakes(loop.vertx())
+                ? loop.vertx()
+                        .createNetClient(
+                                new NetClientOptions().setTcpQuickAck(false).setSoLinger(0))
+                : verifying.tcp();
+    }
+
+    /** Only the native transports of Linux can delay the ACK. Elsewhere, the reset would hit an accepted connection. */
+    private static boolean abortsHandshakes(Vertx vertx) {
+        return vertx.isNativeTransportEnabled() && "Linux".equals(System.getProperty("os.name"));
     }
 
     void close() {
         verifying.close();
         trustingAll.close();
+        portProbes.close();
     }
 
     /**
@@ -144,8 +158,25 @@ final class CheckConnections {
         return use(target, connect, HttpClientConnection::close, timeoutMs, exchange);
     }
 
+    /**
+     * Succeeds if the port accepts connections, and completes the TLS handshake if the target has one.
+     *
+     * <p>Servers such as MySQL and OpenSSH lock out a host whose connections end without a login. So a probe without TLS works like
+     * HAProxy's: the kernel delays the last ACK of the TCP handshake by 200 ms, and the close sends a reset in its place. The
+     * server's process never sees the connection.
+     */
+    Future<?> connects(Target target, long timeoutMs) {
+        NetClient client = target.tls() == null ? portProbes : clients(target.tls()).tcp();
+        return tcp(client, target, timeoutMs, Future::succeededFuture);
+    }
+
     /** Opens a TCP connection, and closes it after the exchange or the timeout. */
     <T> Future<T> tcp(Target target, long timeoutMs, Function<NetSocket, Future<T>> exchange) {
+        return tcp(clients(target.tls()).tcp(), target, timeoutMs, exchange);
+    }
+
+    private <T> Future<T> tcp(
+            NetClient client, Target target, long timeoutMs, Function<NetSocket, Future<T>> exchange) {
         ClientSSLOptions tls = target.tls();
         ConnectOptions options = new ConnectOptions()
                 .setHost(target.host())
@@ -160,7 +191,7 @@ final class CheckConnections {
             }
         }
         Function<SocketAddress, Future<NetSocket>> connect =
-                address -> clients(tls).tcp().connect(new ConnectOptions(options).setRemoteAddress(address));
+                address -> client.connect(new ConnectOptions(options).setRemoteAddress(address));
         return use(target, connect, NetSocket::close, timeoutMs, exchange);
     }
 

@@ -80,7 +80,7 @@ public class Probes {
         if (action instanceof CheckAction.Tcp check) {
             Supplier<Future<Target>> lookup = lookup(check.address(), check.tls(), timeoutMs);
             return () -> lookup.get()
-                    .compose(target -> connections.tcp(target, timeoutMs, Future::succeededFuture))
+                    .compose(target -> connections.connects(target, timeoutMs))
                     .map(socket -> new CheckResult(Outcome.PASS, "connected"));
         }
         if (action instanceof CheckAction.Grpc check) {

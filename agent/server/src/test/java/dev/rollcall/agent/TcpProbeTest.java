@@ -1,0 +1,80 @@
+package dev.rollcall.agent;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.check.Probe;
+import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.VertxHosts;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.CheckDefinition;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What a server sees of a TCP probe, with each transport. */
+class TcpProbeTest {
+    private final Vertx epoll = Vertx.vertx(new VertxOptions().setPreferNativeTransport(true));
+    private final Vertx nio = Vertx.vertx();
+    private final ServerSocket server;
+
+    TcpProbeTest() throws IOException {
+        server = new ServerSocket(0, 100, InetAddress.getByName("127.0.0.1"));
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        server.close();
+        Await.value(epoll.close());
+        Await.value(nio.close());
+    }
+
+    private Outcome probe(Vertx vertx) {
+        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        Probe probe = new Probes(loop, new VertxHosts())
+                .of(CheckDefinition.tcp("127.0.0.1:" + server.getLocalPort()).build());
+        return Await.value(loop.call(probe::run)).outcome();
+    }
+
+    /** Empties the queue of the listener, up to a connection that marks its end. */
+    private int acceptQueued() throws IOException {
+        try (Socket end = new Socket(server.getInetAddress(), server.getLocalPort())) {
+            for (int queued = 0; ; queued++) {
+                try (Socket accepted = server.accept()) {
+                    if (accepted.getPort() == end.getLocalPort()) {
+                        return queued;
+                    }
+                }
+            }
+        }
+    }
+
+    @Test
+    void serverAcceptsNoConnectionOfAProbe() throws IOException {
+        assumeTrue(epoll.isNativeTransportEnabled());
+        // A stall of this process lets the delayed ACK through, so one unseen probe is the proof.
+        int accepted = 1;
+        for (int attempt = 0; attempt < 20 && accepted > 0; attempt++) {
+            assertEquals(Outcome.PASS, probe(epoll));
+            accepted = acceptQueued();
+        }
+        assertEquals(0, accepted);
+        server.close();
+        assertEquals(Outcome.REFUSED, probe(epoll));
+    }
+
+    @Test
+    void withoutTheNativeTransportTheConnectionEndsWithoutAReset() throws IOException {
+        assertEquals(Outcome.PASS, probe(nio));
+        try (Socket accepted = server.accept()) {
+            assertEquals(-1, accepted.getInputStream().read());
+        }
+    }
+}
