@@ -10,6 +10,8 @@ import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.DefinitionJson;
+import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Instance;
@@ -241,6 +243,9 @@ public record ExternalService(
         Instance tagged = CheckTags.apply(
                 Instance.of(definition, status, new AgentIdentity(node, 0)),
                 tag -> stored != null && CheckTags.continues(stored, definition, tag));
+        boolean stillFails = stored != null
+                && status == Status.CRITICAL
+                && stored.hostPort().equals(tagged.hostPort());
         return earlier.override()
                 .applyTo(tagged.withDetails(new InstanceDetails(
                         stored != null && stored.status() == status ? earlier.reason() : "",
@@ -250,6 +255,8 @@ public record ExternalService(
                         InstanceUsers.of(user, earlier.users().drain()),
                         InstanceOverride.NONE,
                         InstanceOrigin.EXTERNAL,
-                        host.encoded())));
+                        host.encoded(),
+                        Doubt.NONE,
+                        stillFails ? earlier.failure() : Failure.NONE)));
     }
 }

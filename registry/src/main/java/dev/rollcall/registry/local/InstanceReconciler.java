@@ -407,6 +407,9 @@ final class InstanceReconciler implements SharedLease.Holder {
         if (!site.succeeded()) {
             return site.compose(known -> step());
         }
+        if (!desired.readyToWrite().isComplete()) {
+            return desired.readyToWrite().compose(ready -> step());
+        }
         if (shared.siteRefusal() != null) {
             return leaveSite();
         }

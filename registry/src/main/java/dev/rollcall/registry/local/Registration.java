@@ -12,11 +12,14 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceOverride;
+import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
@@ -45,6 +48,7 @@ final class Registration {
     private final InstanceModes modes;
     private final HealthChecks checks;
     private final CriticalTimer criticalTimer;
+    private final PortWatch portWatch;
     private final InstanceReconciler reconciler;
     /** The definition as configured or registered. */
     private ServiceDefinition declared;
@@ -180,6 +184,7 @@ final class Registration {
         this.checks = new HealthChecks(shared.loop(), shared.probes(), this::statusChanged);
         Runnable onExpired = () -> shared.owner().criticalTooLong(this);
         this.criticalTimer = new CriticalTimer(shared.loop(), shared.store(), CriticalTimer.MIN_MS, onExpired);
+        this.portWatch = new PortWatch(shared, checks, () -> reconciler().reconcile());
         this.reconciler = new InstanceReconciler(shared, this);
         checks.define(name(), definition.checks());
     }
@@ -331,7 +336,11 @@ final class Registration {
             if (moved && isStarted()) {
                 LOG.info("{}: address changed from {} to {}", name(), definition.address(), updated.address());
             }
-            Set<Status> keepTraffic = keepTraffic(moved || updated.port() != definition.port());
+            boolean otherEndpoint = moved || updated.port() != definition.port();
+            Set<Status> keepTraffic = keepTraffic(otherEndpoint);
+            if (otherEndpoint) {
+                portWatch.end();
+            }
             definition = updated;
             reconciler.logNext();
             checks.define(name(), updated.checks(), keepTraffic);
@@ -370,7 +379,23 @@ final class Registration {
             state = State.RUNNING;
         }
         updateCriticalTimer();
+        updatePortWatch();
         reconciler.reconcile();
+    }
+
+    private void updatePortWatch() {
+        boolean inMaintenance = node.state().checks().stream().anyMatch(NodeState.Check::isMaintenance);
+        if (state == State.RUNNING && definition.port() != 0 && !inMaintenance) {
+            HostPort endpoint = new HostPort(String.valueOf(definition.address()), definition.port());
+            portWatch.update(endpoint, status(), goal() == Goal.PRESENT);
+        } else if (state != State.STOPPED) {
+            portWatch.end();
+        }
+    }
+
+    /** Completes when the next record may be written, see {@link PortWatch#firstResult}. */
+    Future<Void> readyToWrite() {
+        return portWatch.firstResult();
     }
 
     /** The time does not run in maintenance mode, because the operator knows that the instance is not healthy. */
@@ -388,6 +413,7 @@ final class Registration {
     void withdraw() {
         enter(State.WITHDRAWN, State.RUNNING, State.WITHDRAWN);
         LOG.warn("{}: deregistered until it is healthy, critical for too long: {}", name(), checks.reason());
+        portWatch.end();
         modes.drainRecorded(0);
         reconciler.reconcile();
     }
@@ -425,7 +451,9 @@ final class Registration {
         if (crashDetector == null) {
             crashDetector = new CrashDetector(shared, this);
         }
-        return crashDetector.connect(disconnect);
+        Runnable closed = crashDetector.connect(disconnect);
+        checks.processAnnounced();
+        return closed;
     }
 
     /** Stops the checks and the registration, see {@link InstanceReconciler#stop}. */
@@ -434,6 +462,7 @@ final class Registration {
         modes.close();
         checks.stop();
         criticalTimer.close();
+        portWatch.close();
         if (crashDetector != null) {
             crashDetector.close();
         }
@@ -471,9 +500,13 @@ final class Registration {
         return known || modes.isDraining() ? Goal.PRESENT : Goal.PRELIMINARY;
     }
 
+    private Status status() {
+        return modes.isDraining() ? Status.DRAINING : node.worst(checks.status());
+    }
+
     /** Returns the instance as this agent would write it. */
     Instance instance(AgentIdentity agent) {
-        Status status = modes.isDraining() ? Status.DRAINING : node.worst(checks.status());
+        Status status = status();
         // Every reader of the service sees the record, but targets and outputs of checks are for its owners.
         boolean open = !shared.user().exists();
         Instance own = CheckTags.apply(Instance.of(definition, status, agent), checks::passes)
@@ -485,7 +518,9 @@ final class Registration {
                         modes.nextUsers(),
                         InstanceOverride.NONE,
                         shared.origin(),
-                        node.encoded()));
+                        node.encoded(),
+                        Doubt.NONE,
+                        status == Status.CRITICAL && portWatch.isOpen() ? Failure.PORT_OPEN : Failure.NONE));
         return modes.override().isEmpty() ? own : modes.override().applyTo(own);
     }
 
@@ -514,9 +549,17 @@ final class Registration {
     /** The store has this record of an earlier run of the agent, which may have ended with a {@link Handover}. */
     void found(Instance earlier, boolean handedOver) {
         boolean external = shared.isExternal();
-        if (external || handedOver) {
+        boolean continues = !isSuccessor
+                && earlier.address().equals(definition.address())
+                && earlier.port() == definition.port();
+        boolean portOpen = continues && earlier.details().failure() != Failure.NONE;
+        if (external || handedOver || portOpen) {
             checks.takeOver(earlier.details().checks());
-        } else {
+        }
+        if (portOpen || (continues && (external || handedOver) && earlier.isEndpoint())) {
+            portWatch.takeOver(portOpen);
+        }
+        if (!external && !handedOver) {
             shared.owner().foundOwnName();
         }
         if (external) {

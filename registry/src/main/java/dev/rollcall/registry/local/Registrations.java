@@ -277,7 +277,9 @@ final class Registrations {
             return true;
         }
         Registration existing = requireChangeable(definition.name(), id);
-        return change(existing, keepChecks ? withOtherChecks(named, existing) : named, user);
+        boolean changed = change(existing, keepChecks ? withOtherChecks(named, existing) : named, user);
+        existing.checks().processAnnounced();
+        return changed;
     }
 
     private static ServiceDefinition withOtherChecks(ServiceDefinition definition, Registration existing) {

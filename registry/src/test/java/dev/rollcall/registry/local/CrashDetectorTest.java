@@ -18,6 +18,7 @@ import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -115,6 +116,45 @@ class CrashDetectorTest {
         assertEquals(Status.CRITICAL, statusAfter(ofMillis(300)));
         probesFind(Outcome.PASS);
         assertEquals(Status.PASSING, statusAfter(ofSeconds(5)));
+    }
+
+    @Test
+    void restartedProcessIsListedAsFastAsANewOne() {
+        var web = web(80).check(CheckDefinition.of(CheckAction.parse("http://:80/"))
+                .interval(ofSeconds(30)));
+        probesFind(Outcome.PASS);
+        agent.get(own -> own.services.deregister("web", "w"));
+        register(web);
+        for (Runnable announce : List.<Runnable>of(() -> register(web), this::tryConnect)) {
+            Runnable closed = connect();
+            assertEquals(Status.PASSING, statusAfter(ofSeconds(1)));
+            probesFind(Outcome.REFUSED);
+            closed.run();
+            assertEquals(Status.CRITICAL, statusAfter(ofSeconds(1)));
+            probesFind(Outcome.FAIL);
+            announce.run();
+            assertEquals(Status.CRITICAL, statusAfter(ofSeconds(3)));
+            probesFind(Outcome.PASS);
+            assertEquals(Status.PASSING, statusAfter(ofSeconds(1)));
+        }
+    }
+
+    @Test
+    void repeatedRegistrationOfTheSameProcessChangesNothing() {
+        var web = web(80).check(CheckDefinition.of(CheckAction.parse("http://:80/"))
+                .interval(ofSeconds(30)));
+        probesFind(Outcome.PASS);
+        agent.get(own -> own.services.deregister("web", "w"));
+        register(web);
+        assertEquals(Status.PASSING, statusAfter(ofSeconds(1)));
+        probesFind(Outcome.FAIL);
+        assertEquals(Status.CRITICAL, statusAfter(ofSeconds(95)));
+        probesFind(Outcome.PASS);
+        for (int second = 0; second < 45; second += 5) {
+            register(web);
+            assertEquals(Status.CRITICAL, statusAfter(ofSeconds(5)), "it needs two passes");
+        }
+        assertEquals(Status.PASSING, statusAfter(ofSeconds(15)));
     }
 
     @Test

@@ -54,6 +54,9 @@ public final class ManualCluster implements AutoCloseable {
     /** What the probes of checks with a tag find instead. */
     public Outcome tagOutcome = Outcome.PASS;
 
+    /** Replaces the probes that belong to no check; null if they find the same. */
+    @Nullable
+    Probe portProbe;
     /** Of the agents that start from now on. */
     Duration drainDelay = Duration.ZERO;
 
@@ -93,6 +96,9 @@ public final class ManualCluster implements AutoCloseable {
                 public Probe of(CheckDefinition check) {
                     return () -> {
                         probes++;
+                        if (portProbe != null && check.id().isEmpty()) {
+                            return portProbe.run();
+                        }
                         return Future.succeededFuture(
                                 check.setsTag() ? new CheckResult(tagOutcome, "role") : probeResult);
                     };

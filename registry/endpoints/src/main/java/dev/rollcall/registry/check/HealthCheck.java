@@ -6,6 +6,7 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
+import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.Status;
@@ -13,6 +14,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +29,8 @@ final class HealthCheck {
     private static final long MAX_STARTING_MS = 60_000;
 
     private static final long STARTING_INTERVAL_MS = 1_000;
+
+    private static final Pattern THIS_HOST = Pattern.compile("(?i)localhost|127\\.[0-9.]+|0\\.0\\.0\\.0|::1?");
 
     private static final String NO_REPORT = "no report yet";
     private static final String CRASHED = "the process has ended: its connection closed and its port refuses";
@@ -62,12 +67,27 @@ final class HealthCheck {
     /** Whether the status is that of {@link #crash}, and the service has not reported since. */
     private boolean crashed;
 
+    private Sign sign = Sign.NONE;
+
+    /** Until this time, a new process is expected: the check runs like that of a new instance, but stays critical. */
+    private long quickUntilNanos;
+
+    /** The last result that says something about the process behind the check's target. */
+    private enum Sign {
+        NONE,
+        /** A result that allows traffic. */
+        PASSED,
+        /** A refused connection or a crash. */
+        REFUSED
+    }
+
     /** @param initial status before the first result */
     HealthCheck(HealthChecks owner, CheckDefinition definition, Status initial) {
         this.owner = owner;
         this.loop = owner.loop;
         this.probes = owner.probes;
         this.since = Instant.ofEpochMilli(loop.currentTimeMillis());
+        this.quickUntilNanos = loop.nanoTime();
         this.definition = definition;
         this.state = CheckState.initial(definition.rise(), definition.fall()).with(initial);
         this.source = sourceOf(definition);
@@ -85,7 +105,8 @@ final class HealthCheck {
 
     /** A service that is starting gets traffic as soon as it is ready. Commands keep their interval, because they can be expensive. */
     private long intervalMs() {
-        boolean quick = status() == Status.STARTING && !resumed && definition.type() != CheckAction.Type.COMMAND;
+        boolean starts = (status() == Status.STARTING && !resumed) || expectsNewProcess();
+        boolean quick = starts && definition.type() != CheckAction.Type.COMMAND;
         return Math.min(definition.interval().toMillis(), quick ? STARTING_INTERVAL_MS : Long.MAX_VALUE);
     }
 
@@ -97,6 +118,24 @@ final class HealthCheck {
         if (state.status() == Status.STARTING) {
             startingTimer = loop.after(MAX_STARTING_MS, this::startedTooLongAgo);
         }
+    }
+
+    /** See {@link HealthChecks#processAnnounced}. */
+    void processAnnounced() {
+        boolean ended = sign == Sign.REFUSED && state.status() == Status.CRITICAL;
+        if (started && ended && source instanceof ProbeSchedule schedule) {
+            boolean isQuick = expectsNewProcess();
+            quickUntilNanos = loop.nanoTime() + TimeUnit.MILLISECONDS.toNanos(MAX_STARTING_MS);
+            if (!isQuick) {
+                schedule.stop();
+                source = sourceOf(definition);
+                source.start();
+            }
+        }
+    }
+
+    private boolean expectsNewProcess() {
+        return sign == Sign.REFUSED && quickUntilNanos - loop.nanoTime() > 0;
     }
 
     private void startedTooLongAgo() {
@@ -136,6 +175,7 @@ final class HealthCheck {
         if (last != null && source instanceof ProbeSchedule && otherAction) {
             redefined = true;
             reason = "not checked yet";
+            sign = sign == Sign.PASSED ? Sign.NONE : sign;
         }
         if (otherAction || !before.notes().equals(newDefinition.notes())) {
             passingOutput = "";
@@ -178,6 +218,44 @@ final class HealthCheck {
 
     boolean hasCrashed() {
         return crashed;
+    }
+
+    /** Whether the status allows traffic because of a result. That of a TTL check is always the service's own. */
+    boolean hasPassed() {
+        return status().getsTraffic() && (sign == Sign.PASSED || source instanceof ReportTimer);
+    }
+
+    /** Whether the check is critical without a failure of the service: it has never passed, or an operator has set it. */
+    boolean isHeldBack() {
+        return status() == Status.CRITICAL
+                && (state.status() == Status.STARTING || definition.action() instanceof CheckAction.Fixed);
+    }
+
+    /** Whether the check is critical although its server has not refused the request. */
+    boolean failsWithOpenPort() {
+        boolean request = definition.type() == CheckAction.Type.HTTP || definition.type() == CheckAction.Type.GRPC;
+        return request && last != null && state.status() == Status.CRITICAL && sign != Sign.REFUSED;
+    }
+
+    /** Whether this endpoint has refused a probe since the check has last passed. */
+    boolean wasRefusedBy(HostPort endpoint) {
+        CheckAction action = definition.action();
+        if (sign != Sign.REFUSED) {
+            return false;
+        }
+        if (action instanceof CheckAction.Http http) {
+            CheckUrl url = CheckUrl.of(http.url());
+            return isSame(url.authority().host(), url.port(), endpoint);
+        }
+        HostPort target = action instanceof CheckAction.Tcp tcp
+                ? tcp.address()
+                : action instanceof CheckAction.Grpc grpc ? grpc.address() : null;
+        return target != null && isSame(target.host(), target.port(), endpoint);
+    }
+
+    private static boolean isSame(String host, int port, HostPort endpoint) {
+        return port == endpoint.port()
+                && (host.equalsIgnoreCase(endpoint.host()) || THIS_HOST.matcher(host).matches());
     }
 
     private static Outcome outcomeOf(Status status) {
@@ -352,7 +430,11 @@ final class HealthCheck {
         boolean fails = outcome == Outcome.WARN
                 ? definition.setsTag()
                 : outcome == Outcome.REFUSED && !definition.refusedIsCritical();
-        CheckState next = state.after(fails ? Outcome.FAIL : outcome);
+        // The check of a new instance that begins as critical needs all its passes too.
+        boolean onePass = expectsNewProcess() && definition.initialStatus() != Status.CRITICAL;
+        CheckState next = state.withThresholds(onePass ? 1 : state.rise(), state.fall())
+                .after(fails ? Outcome.FAIL : outcome)
+                .withThresholds(state.rise(), state.fall());
         if ((resumed || definition.setsTag()) && next.status() == Status.STARTING) {
             return next.with(Status.CRITICAL);
         }
@@ -376,13 +458,14 @@ final class HealthCheck {
         }
     }
 
-    /** Returns whether this is the first result, or the status or {@link #passingOutput} has changed. */
+    /** Returns whether this is the first result, or the status, the {@link #sign} or {@link #passingOutput} has changed. */
     private boolean set(CheckResult result, CheckState next) {
         Status before = status();
         boolean first = last == null || redefined;
         redefined = false;
         last = probes.toKeep(result);
         state = next;
+        boolean otherSign = noteSign(result.outcome());
         if (status() != Status.PASSING) {
             passingOutput = "";
         } else if (passingOutput.isEmpty() && result.outcome() == Outcome.PASS) {
@@ -392,11 +475,22 @@ final class HealthCheck {
         if (status() != before) {
             since = Instant.ofEpochMilli(loop.currentTimeMillis());
         } else if (!first) {
-            return false;
+            return otherSign;
         }
         crashed = false;
         reason = result.summary();
         return true;
+    }
+
+    private boolean noteSign(Outcome outcome) {
+        Sign before = sign;
+        if (outcome == Outcome.REFUSED) {
+            sign = Sign.REFUSED;
+        } else if (outcome != Outcome.FAIL && state.status().getsTraffic()) {
+            sign = Sign.PASSED;
+            quickUntilNanos = loop.nanoTime();
+        }
+        return sign != before;
     }
 
     /** Logs each failure reason once, so that a check that never passes does not fill the log. */

@@ -4,6 +4,7 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.loop.Loop;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
+import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.Status;
@@ -42,7 +43,7 @@ public final class HealthChecks {
 
     /**
      * @param onStatus runs on the loop after the first conclusive result of a check and after each status change of a
-     *     check
+     *     check, and when a check is refused or passes again
      */
     public HealthChecks(EventLoopExecutor loop, Probes probes, Runnable onStatus) {
         this.loop = loop;
@@ -165,6 +166,39 @@ public final class HealthChecks {
     public void crash() {
         ofStatus().forEach(HealthCheck::crash);
         onStatus.run();
+    }
+
+    /**
+     * A process has registered or connected. If a check is critical and was refused since its last pass, that process is a new one. The
+     * check then runs like that of a new instance for a minute: at least every second, and its first pass counts. No status changes.
+     */
+    @API(status = API.Status.INTERNAL)
+    public void processAnnounced() {
+        ofStatus().forEach(HealthCheck::processAnnounced);
+    }
+
+    /** Whether each check allows traffic because of a result, and not only by its initial status. */
+    @API(status = API.Status.INTERNAL)
+    public boolean havePassed() {
+        return ofStatus().allMatch(HealthCheck::hasPassed);
+    }
+
+    /** Whether a check is critical because it has never passed, or because its status is fixed. */
+    @API(status = API.Status.INTERNAL)
+    public boolean isHeldBack() {
+        return ofStatus().anyMatch(HealthCheck::isHeldBack);
+    }
+
+    /** Whether an HTTP or gRPC check is critical although its server has not refused the connection. */
+    @API(status = API.Status.INTERNAL)
+    public boolean failWithOpenPort() {
+        return ofStatus().anyMatch(HealthCheck::failsWithOpenPort);
+    }
+
+    /** Whether the process has crashed, or this endpoint has refused a check that has not passed since. */
+    @API(status = API.Status.INTERNAL)
+    public boolean foundClosed(HostPort endpoint) {
+        return ofStatus().anyMatch(check -> check.hasCrashed() || check.wasRefusedBy(endpoint));
     }
 
     /** Returns the state of the TTL checks for {@link #resume}, by check id. */
