@@ -81,7 +81,7 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
   {{- if and $probes (not $port) }}{{ $port = (first $probes).port }}{{ end }}
   {{- if and (not $port) (eq (.pod.spec.restartPolicy | default "Always") "Always") }}{{ fail .sidecar.problems.noPort }}{{ end }}
 {{- end }}
-{{- if and (not $port) (pick .given "tags" "meta" "weight" "ttl" "check") }}{{ fail .sidecar.problems.unregistered }}{{ end }}
+{{- if and (not $port) (pick .given "tags" "meta" "weight" "warm-up" "ttl" "check") }}{{ fail .sidecar.problems.unregistered }}{{ end }}
 {{- $isTcp := true }}
 {{- range $others }}{{ if eq (int .containerPort) $port }}{{ $isTcp = false }}{{ end }}{{ end }}
 {{- $names := list }}

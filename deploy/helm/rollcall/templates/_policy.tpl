@@ -183,7 +183,7 @@ A variable is evaluated when it is used, so those after "malformed" can rely on 
     : variables.probes.exists(p, p.port == 0) ? {{ quote $problems.probePort }}
     : variables.port == 0 && !(variables.choice in ['', 'none']) ? {{ quote $problems.port }}
     : variables.port == 0 && variables.choice == '' && variables.spec.restartPolicy == 'Always' ? {{ quote $problems.noPort }}
-    : variables.port == 0 && ['tags', 'meta', 'weight', 'ttl', 'check'].exists(name, 'rollcall.dev/' + name in variables.given)
+    : variables.port == 0 && ['tags', 'meta', 'weight', 'warm-up', 'ttl', 'check'].exists(name, 'rollcall.dev/' + name in variables.given)
       ? {{ quote $problems.unregistered }}
     : variables.port != 0 && size(variables.names) > 32 ? {{ quote $problems.manyPorts }}
     : !variables.isTcp && size(variables.probes) == 0 && variables.check == '' ? {{ quote $problems.noCheck }}

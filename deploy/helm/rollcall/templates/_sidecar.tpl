@@ -36,7 +36,7 @@ env:
 {{- /* The variables that depend on the pod, in their order. */}}
 settings: [ROLLCALL_LISTEN_CLIENT_URLS, ROLLCALL_ENDPOINTS, ROLLCALL_LISTEN_METRICS_URLS, ROLLCALL_CERTS_DIR, ROLLCALL_AGENT_USER,
   ROLLCALL_AGENT_PASSWORD_FILE, ROLLCALL_ZONE, ROLLCALL_APP_NAME, ROLLCALL_APP_ADDRESS, ROLLCALL_APP_PORT, ROLLCALL_APP_TAGS,
-  ROLLCALL_APP_META, ROLLCALL_APP_WEIGHT, ROLLCALL_APP_TTL, ROLLCALL_STATUS_NOTE]
+  ROLLCALL_APP_META, ROLLCALL_APP_WEIGHT, ROLLCALL_APP_WARM_UP, ROLLCALL_APP_TTL, ROLLCALL_STATUS_NOTE]
 drainSeconds: {{ dig "drainSeconds" 5 $values | int | quote }}
 minMemory: {{ $minMiB }}Mi
 listingTimeout: {{ $values.listingTimeout | default "30s" }}
@@ -63,6 +63,7 @@ annotations:
   meta: { variable: ROLLCALL_APP_META, pattern: '({{ $pair }}(, *{{ $pair }})*)?', use: KEY=VALUE with commas between the pairs }
   zone: { variable: ROLLCALL_ZONE, pattern: '[^\s[:cntrl:]]{1,512}', use: a name without spaces }
   weight: { variable: ROLLCALL_APP_WEIGHT, pattern: '{{ $port }}', use: a number from 1 to 65535 }
+  warm-up: { variable: ROLLCALL_APP_WARM_UP, pattern: '([0-9]{1,3}|[12][0-9]{3}|3[0-5][0-9]{2}|3600)s|([1-5]?[0-9]|60)m|1h', use: 'a time up to 1h, such as 60s or 5m' }
   ttl: { variable: ROLLCALL_APP_TTL, pattern: '([2-9]|[1-9][0-9]{1,3})s|[1-9][0-9]{0,2}m', use: 2s to 9999s or 1m to 999m }
   container: { pattern: '{{ $label }}', use: the name of a container }
   port: { pattern: '{{ $port }}|[0-9-]*[a-z][a-z0-9-]*', use: 'the number or name of a port, or none' }
@@ -87,7 +88,7 @@ problems:
   container: "annotation rollcall.dev/container: the pod has no container of this name"
   port: "annotation rollcall.dev/port: no container declares a port of this name"
   noPort: "the pod declares no port: declare one, or set the annotation rollcall.dev/port to its number, or to none for an agent that only looks services up"
-  unregistered: "the annotations rollcall.dev/tags, rollcall.dev/meta, rollcall.dev/weight, rollcall.dev/ttl and rollcall.dev/check need a port to register: declare one, or remove them"
+  unregistered: "the annotations rollcall.dev/tags, rollcall.dev/meta, rollcall.dev/weight, rollcall.dev/warm-up, rollcall.dev/ttl and rollcall.dev/check need a port to register: declare one, or remove them"
   manyPorts: "the pod has more than 32 named ports: remove names, or choose a container with the annotation rollcall.dev/container"
   meta: "annotation rollcall.dev/meta: use at most 64 pairs"
   probePort: "a readiness probe names a port that its container does not declare: correct the probe"

@@ -38,6 +38,7 @@ record LocalInstance(RollcallProperties.Service service, ApplicationContext cont
         Binder binder = Binder.get(context.getEnvironment());
         Instance instance = Instance.of(name(), port)
                 .withWeight(service.weight())
+                .withWarmUp(service.warmUp())
                 .withTags(service.tags().toArray(String[]::new))
                 .withMeta(meta)
                 .withTtl(service.ttl())

@@ -2,11 +2,13 @@ package dev.rollcall.spring;
 
 import java.io.File;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.convert.DurationUnit;
 import org.springframework.core.env.Environment;
 
 /**
@@ -67,6 +69,7 @@ public record RollcallProperties(
      * @param port Port that clients connect to. Defaults to that of the embedded web server.
      * @param ports Further ports by name.
      * @param weight Relative share of the traffic.
+     * @param warmUp Time over which a new or recovered instance rises to its weight.
      * @param tags Tags, which targets and splits select.
      * @param meta Metadata of the instance.
      * @param ttl Time without a heartbeat after which the instance gets no traffic.
@@ -80,6 +83,10 @@ public record RollcallProperties(
             @Nullable Integer port,
             @DefaultValue Map<String, Integer> ports,
             @DefaultValue("100") int weight,
+
+            @DefaultValue("0s") @DurationUnit(ChronoUnit.SECONDS)
+            Duration warmUp,
+
             @DefaultValue List<String> tags,
             @DefaultValue Map<String, String> meta,
             @DefaultValue("10s") Duration ttl,

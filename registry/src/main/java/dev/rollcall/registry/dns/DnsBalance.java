@@ -24,7 +24,7 @@ public record DnsBalance(boolean weighted, String zone) {
 
     private static final double MAX_COARSE_ERROR = 0.05;
 
-    /** Scales the weights of a split if {@link #COARSE_STEP} would distort them. The smallest one becomes a multiple of it, if that fits. */
+    /** Scales the weights of a split or a warm-up if {@link #COARSE_STEP} would distort them. The smallest one becomes a multiple of it, if that fits. */
     static int[] forCoarseClients(int[] weights) {
         if (Arrays.stream(weights).allMatch(one -> Math.floorMod(-one, COARSE_STEP) <= one * MAX_COARSE_ERROR)) {
             return weights;

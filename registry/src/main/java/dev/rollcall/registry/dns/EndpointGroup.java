@@ -3,6 +3,7 @@ package dev.rollcall.registry.dns;
 import dev.rollcall.registry.balance.TrafficShares;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Split;
+import dev.rollcall.registry.model.WarmUp;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.util.AbstractList;
 import java.util.ArrayList;
@@ -137,12 +138,13 @@ final class EndpointGroup {
 
     /** Clients of SRV records select by the weights in them, so these have to express the spill-over. */
     private ToIntFunction<Instance> srvWeights() {
-        if (balance.zone().isEmpty() && service.split().isEmpty()) {
+        boolean warmsUp = endpoints.stream().anyMatch(WarmUp::reduces);
+        if (balance.zone().isEmpty() && service.split().isEmpty() && !warmsUp) {
             return Instance::effectiveWeight;
         }
         List<Instance> listed = having(instance -> service(instance, 0, 0));
         int[] weights = DnsBalance.srvWeights(listed, balance.shares(listed));
-        if (listed.stream().map(service.split()::partOf).distinct().count() > 1) {
+        if (warmsUp || listed.stream().map(service.split()::partOf).distinct().count() > 1) {
             weights = DnsBalance.forCoarseClients(weights);
         }
         Map<String, Integer> byId = new HashMap<>();

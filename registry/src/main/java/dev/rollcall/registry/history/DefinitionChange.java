@@ -2,6 +2,7 @@ package dev.rollcall.registry.history;
 
 import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.WarmUp;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -19,7 +20,7 @@ final class DefinitionChange {
     static String describe(Instance before, Instance now) {
         StringJoiner text = new StringJoiner("; ");
         add(text, "zone", before.zone(), now.zone());
-        add(text, "weight", String.valueOf(before.weight()), String.valueOf(now.weight()));
+        add(text, "weight", String.valueOf(WarmUp.fullWeightOf(before)), String.valueOf(WarmUp.fullWeightOf(now)));
         if (!before.ports().equals(now.ports())) {
             add(text, "ports", before.ports().toString(), now.ports().toString());
         }

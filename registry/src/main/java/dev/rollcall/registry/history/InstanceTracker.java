@@ -7,6 +7,7 @@ import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.buffer.Buffer;
@@ -70,7 +71,7 @@ final class InstanceTracker {
                     details.attributes().id());
             long epoch = instance.agent().epoch();
             int hash = Objects.hash(
-                    instance.zone(), instance.weight(), instance.tags(), instance.meta(), instance.ports());
+                    instance.zone(), WarmUp.fullWeightOf(instance), instance.tags(), instance.meta(), instance.ports());
             String drainUser = details.users().drain();
             String reason = overrideReason(details.override());
             return new Known(state, pair.createRevision(), pair.lease(), epoch, hash, drainUser, reason);

@@ -48,6 +48,7 @@ public final class Importer {
     private final Options options;
     private final Source source;
     private final ReconcileQueue queue;
+    private final ImportedWarmUps warmUps;
     private final KeyMirror<Change> records;
     private final KeyMirror<Change> stateMirror;
     private final Map<String, String> notes = new HashMap<>();
@@ -96,6 +97,7 @@ public final class Importer {
         this.options = options;
         this.source = source;
         this.queue = new ReconcileQueue(loop, this::reconcile, source::written);
+        this.warmUps = new ImportedWarmUps(loop, queue::add);
         KeyMirror.Listener<Change> listener =
                 (at, changes) -> Objects.requireNonNull(stored).apply(changes, queue::add);
         this.records =
@@ -122,6 +124,7 @@ public final class Importer {
     /** Leaves the instances in the store, and lets another importer take over at once. */
     public Future<Void> close() {
         closed = true;
+        warmUps.clear();
         records.close();
         stateMirror.close();
         return election == null ? Future.succeededFuture() : election.close();
@@ -207,6 +210,7 @@ public final class Importer {
 
     private void setElected(@Nullable Compare fence) {
         elected = fence;
+        warmUps.clear();
         source.electionChanged();
         reconcileAll();
     }
@@ -248,8 +252,11 @@ public final class Importer {
         Map<String, Write> unwanted = new HashMap<>(stored.services.getOrDefault(service, Map.of()));
         List<Write> added = new ArrayList<>();
         List<Write> changed = new ArrayList<>();
-        for (Instance wanted :
-                source.instancesOf(service, unwanted.values().stream().map(Write::instance))) {
+        Collection<Instance> ofSource =
+                source.instancesOf(service, unwanted.values().stream().map(Write::instance));
+        Function<String, @Nullable Instance> storedById =
+                id -> unwanted.containsKey(id) ? unwanted.get(id).instance() : null;
+        for (Instance wanted : warmUps.apply(service, ofSource, storedById)) {
             Write known = unwanted.remove(wanted.id());
             if (known == null) {
                 added.add(new Write(wanted, 0, false));

@@ -24,6 +24,7 @@ import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
@@ -243,10 +244,9 @@ public record ExternalService(
         Instance tagged = CheckTags.apply(
                 Instance.of(definition, status, new AgentIdentity(node, 0)),
                 tag -> stored != null && CheckTags.continues(stored, definition, tag));
-        boolean stillFails = stored != null
-                && status == Status.CRITICAL
-                && stored.hostPort().equals(tagged.hostPort());
-        return earlier.override()
+        boolean stillFails =
+                stored != null && status == Status.CRITICAL && stored.hostPort().equals(tagged.hostPort());
+        Instance full = earlier.override()
                 .applyTo(tagged.withDetails(new InstanceDetails(
                         stored != null && stored.status() == status ? earlier.reason() : "",
                         checks,
@@ -258,5 +258,6 @@ public record ExternalService(
                         host.encoded(),
                         Doubt.NONE,
                         stillFails ? earlier.failure() : Failure.NONE)));
+        return WarmUp.atStep(full, WarmUp.stepAfter(stored, full.port(), full.address()));
     }
 }

@@ -8,6 +8,7 @@ import dev.rollcall.registry.model.InstanceOverride.Origin;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.model.WarmUp;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
@@ -68,7 +69,7 @@ final class InstanceModes {
     }
 
     SavedInstance saved(String name, Map<String, ReportedStatus> checks) {
-        return new SavedInstance(name, isDrainRequested(), checks, users, override, teamMaintenance);
+        return new SavedInstance(name, isDrainRequested(), checks, users, override, teamMaintenance, WarmUp.FIRST);
     }
 
     void resume(SavedInstance earlier) {

@@ -430,7 +430,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         if (stored != null && standsIn && adoptedRevision != storedRevision()) {
             adoptedRevision = storedRevision();
             appliedRequest = null;
-            desired.modes().takeOver(stored);
+            desired.adopt(stored);
             return step();
         }
         Pair record = stored == null ? null : keys.instance().pair();
@@ -625,6 +625,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     /** The store contains this instance. */
     private void markRegistered(Instance instance) {
+        desired.stored(instance);
         leaveLeases(1);
         keys.forgetPreviousKeys();
         backoff.reset();

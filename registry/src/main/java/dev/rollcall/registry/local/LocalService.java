@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A local service and the state of its registration. Immutable.
  *
- * @param instance desired content of the instance record
+ * @param instance desired content of the instance record, with the weight that it has after a warm-up
  * @param addressKnown whether the address is known; if not, the instance contains a placeholder
  * @param configured whether it is defined by the agent's configuration, so that it cannot be changed at runtime
  * @param maintenance reason of the maintenance mode; null if it is off

@@ -129,10 +129,15 @@ final class PortWatch {
 
     private Future<?> probe(HostPort endpoint) {
         int started = series;
-        CheckDefinition check = CheckDefinition.of(new CheckAction.Tcp(endpoint, null)).build();
+        CheckDefinition check =
+                CheckDefinition.of(new CheckAction.Tcp(endpoint, null)).build();
         return shared.probes().of(check).run().andThen(result -> {
             if (series == started) {
-                timer = loop.after(INTERVAL_MS, () -> probe(endpoint));
+                timer = loop.after(INTERVAL_MS, () -> {
+                    if (series == started) {
+                        var unused = probe(endpoint);
+                    }
+                });
                 probed(result.succeeded() ? result.result().outcome() : Outcome.INCONCLUSIVE);
             }
         });

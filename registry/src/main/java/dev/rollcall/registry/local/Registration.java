@@ -22,6 +22,7 @@ import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import io.vertx.core.Future;
@@ -49,6 +50,7 @@ final class Registration {
     private final HealthChecks checks;
     private final CriticalTimer criticalTimer;
     private final PortWatch portWatch;
+    private final WarmUpSteps warmUp;
     private final InstanceReconciler reconciler;
     /** The definition as configured or registered. */
     private ServiceDefinition declared;
@@ -185,6 +187,10 @@ final class Registration {
         Runnable onExpired = () -> shared.owner().criticalTooLong(this);
         this.criticalTimer = new CriticalTimer(shared.loop(), shared.store(), CriticalTimer.MIN_MS, onExpired);
         this.portWatch = new PortWatch(shared, checks, () -> reconciler().reconcile());
+        this.warmUp = new WarmUpSteps(shared.loop(), () -> {
+            saveWarmUp();
+            reconciler().reconcile();
+        });
         this.reconciler = new InstanceReconciler(shared, this);
         checks.define(name(), definition.checks());
     }
@@ -217,15 +223,19 @@ final class Registration {
         Map<String, ReportedStatus> reported = new HashMap<>();
         // Default check ids contain the id of the instance.
         checks.reported().forEach((checkId, status) -> reported.put(checkId.replace(id(), stableId()), status));
-        SavedInstance saved = modes.saved(name(), reported);
-        return saved.equals(new SavedInstance(name(), false, Map.of())) ? null : saved;
+        SavedInstance saved = modes.saved(name(), reported).withWarmUpStep(hasWarmUp() ? warmUp.step() : WarmUp.FIRST);
+        return saved.isEmpty() ? null : saved;
     }
 
     /** Continues with the state of an earlier run, before the first {@link #refresh}. */
     void resume(SavedInstance earlier) {
         enter(State.RESUMED, State.NEW, State.RESUMED);
         modes.resume(earlier);
-        checks.resume(earlier.checks());
+        warmUp.resume(earlier.warmUpStep());
+        // A warm-up must not make the checks of a configured service slower to list it.
+        if (!isConfigured() || !earlier.withWarmUpStep(WarmUp.FIRST).isEmpty()) {
+            checks.resume(earlier.checks());
+        }
         reportedStatuses = statuses(earlier.checks());
         if (earlier.drained()) {
             LOG.warn("{} is still drained and gets no traffic: end that with 'rollcall drain --undo'", service());
@@ -277,7 +287,7 @@ final class Registration {
     LocalService view() {
         SharedLease lease = reconciler.lease();
         return new LocalService(
-                instance(reconciler.agent()),
+                withFullWeight(reconciler.agent()),
                 isStarted(),
                 isConfigured(),
                 modes.maintenanceReason(),
@@ -341,6 +351,10 @@ final class Registration {
             if (otherEndpoint) {
                 portWatch.end();
             }
+            // The process of an agent's instance stays when its host gets another address.
+            if (isStarted() && (shared.isExternal() ? otherEndpoint : updated.port() != definition.port())) {
+                resetWarmUp();
+            }
             definition = updated;
             reconciler.logNext();
             checks.define(name(), updated.checks(), keepTraffic);
@@ -380,7 +394,44 @@ final class Registration {
         }
         updateCriticalTimer();
         updatePortWatch();
+        if (checks.failedByService()) {
+            resetWarmUp();
+        } else if (isStarted() && !hasWarmUp() && status().getsTraffic()) {
+            // A warm-up that a later definition adds applies from the next recovery.
+            warmUp.catchUp(WarmUp.DONE);
+        }
         reconciler.reconcile();
+    }
+
+    private boolean hasWarmUp() {
+        return declared.attributes().warmUp().isSet();
+    }
+
+    private void resetWarmUp() {
+        if (warmUp.reset()) {
+            saveWarmUp();
+        }
+    }
+
+    private void saveWarmUp() {
+        if (hasWarmUp()) {
+            var unused = save();
+        }
+    }
+
+    /** The store has this record of the instance. */
+    void stored(Instance instance) {
+        if (state != State.STOPPED) {
+            warmUp.stored(instance);
+        }
+    }
+
+    /** Another checker of an external service may have written this record, and what it says counts. */
+    void adopt(Instance stored) {
+        modes.takeOver(stored);
+        if (!checks.failed()) {
+            warmUp.catchUp(WarmUp.stepAfter(stored, definition.port(), definition.address()));
+        }
     }
 
     private void updatePortWatch() {
@@ -463,6 +514,7 @@ final class Registration {
         checks.stop();
         criticalTimer.close();
         portWatch.close();
+        warmUp.pause();
         if (crashDetector != null) {
             crashDetector.close();
         }
@@ -506,6 +558,10 @@ final class Registration {
 
     /** Returns the instance as this agent would write it. */
     Instance instance(AgentIdentity agent) {
+        return WarmUp.atStep(withFullWeight(agent), warmUp.step());
+    }
+
+    private Instance withFullWeight(AgentIdentity agent) {
         Status status = status();
         // Every reader of the service sees the record, but targets and outputs of checks are for its owners.
         boolean open = !shared.user().exists();
@@ -549,15 +605,18 @@ final class Registration {
     /** The store has this record of an earlier run of the agent, which may have ended with a {@link Handover}. */
     void found(Instance earlier, boolean handedOver) {
         boolean external = shared.isExternal();
-        boolean continues = !isSuccessor
-                && earlier.address().equals(definition.address())
-                && earlier.port() == definition.port();
+        boolean continues =
+                !isSuccessor && earlier.address().equals(definition.address()) && earlier.port() == definition.port();
         boolean portOpen = continues && earlier.details().failure() != Failure.NONE;
         if (external || handedOver || portOpen) {
             checks.takeOver(earlier.details().checks());
         }
         if (portOpen || (continues && (external || handedOver) && earlier.isEndpoint())) {
             portWatch.takeOver(portOpen);
+        }
+        if (continues) {
+            warmUp.resume(WarmUp.stepAfter(earlier, definition.port(), definition.address()));
+            saveWarmUp();
         }
         if (!external && !handedOver) {
             shared.owner().foundOwnName();

@@ -6,6 +6,7 @@ import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.model.WarmUp;
 import io.vertx.core.json.JsonObject;
 import java.util.HashMap;
 import java.util.Map;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param checks state of the TTL checks, by check id
  * @param override an earlier release saves only its maintenance mode, see {@link SavedServices#maintenance}
  * @param teamMaintenance reason of the mode of {@link LocalServices#setTeamMaintenance}; null if it is off
+ * @param warmUpStep see {@link WarmUp#step}; the first one also for an instance without a warm-up
  */
 record SavedInstance(
         String name,
@@ -27,9 +29,10 @@ record SavedInstance(
         Map<String, ReportedStatus> checks,
         InstanceUsers users,
         InstanceOverride override,
-        @Nullable String teamMaintenance) {
+        @Nullable String teamMaintenance,
+        int warmUpStep) {
     SavedInstance(String name, boolean drained, Map<String, ReportedStatus> checks) {
-        this(name, drained, checks, InstanceUsers.NONE, InstanceOverride.NONE, null);
+        this(name, drained, checks, InstanceUsers.NONE, InstanceOverride.NONE, null, WarmUp.FIRST);
     }
 
     SavedInstance {
@@ -37,7 +40,16 @@ record SavedInstance(
     }
 
     SavedInstance withChecks(Map<String, ReportedStatus> other) {
-        return new SavedInstance(name, drained, other, users, override, teamMaintenance);
+        return new SavedInstance(name, drained, other, users, override, teamMaintenance, warmUpStep);
+    }
+
+    SavedInstance withWarmUpStep(int step) {
+        return new SavedInstance(name, drained, checks, users, override, teamMaintenance, step);
+    }
+
+    /** Whether an instance without saved state would be the same. */
+    boolean isEmpty() {
+        return equals(new SavedInstance(name, false, Map.of()));
     }
 
     JsonObject encode() {
@@ -49,6 +61,9 @@ record SavedInstance(
         JsonObject json = JsonObject.of("name", name, "drained", drained, "checks", reports);
         if (teamMaintenance != null) {
             json.put("teamMaintenance", teamMaintenance);
+        }
+        if (warmUpStep != WarmUp.FIRST) {
+            json.put("warmUpStep", warmUpStep);
         }
         if (!override.isEmpty()) {
             json.put("override", override.encode());
@@ -75,6 +90,7 @@ record SavedInstance(
                 checks,
                 InstanceUsers.of(json.text("registrationUser"), json.text("drainUser")),
                 InstanceOverride.decode(json.object("override")),
-                json.textOrNull("teamMaintenance"));
+                json.textOrNull("teamMaintenance"),
+                (int) json.number("warmUpStep", WarmUp.FIRST, WarmUp.FIRST, WarmUp.DONE));
     }
 }

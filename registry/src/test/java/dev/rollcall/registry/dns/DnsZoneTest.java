@@ -535,6 +535,19 @@ class DnsZoneTest {
     }
 
     @Test
+    void warmUpSurvivesTheRoundingOfHaproxy() {
+        put(Records.instance("shop", "s1", "10.0.2.1", Status.PASSING));
+        put(Records.warmingUp(Records.instance("shop", "s2", "10.0.2.2", Status.PASSING), 1));
+        awaitTable();
+        assertEquals(
+                List.of(25, 250),
+                data(resolve("shop", DnsRecordType.SRV)).stream()
+                        .map(srv -> Math.floorDiv(Integer.parseInt(srv.split(" ", -1)[1]) + 255, 256))
+                        .sorted()
+                        .toList());
+    }
+
+    @Test
     void tagOutranksAnIdAndEachSrvTargetLeadsToItsInstance() {
         InstanceDetails withCheck =
                 InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withCheckTags(List.of("primary")));

@@ -15,9 +15,11 @@ import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Delete;
@@ -92,6 +94,23 @@ class HistoryTest {
         assertEquals(
                 "zone from none to b; weight from 100 to 5; tags from http,v1 to http,v2; metadata version from 1 to 2\\n",
                 read("orders").events().get(0).change().reason());
+    }
+
+    @Test
+    void stepsOfAWarmUpAndAnOpenPortAreNoEvents() {
+        start("a");
+        Instance instance = Records.instance("orders", "o1", "10.0.0.1", Status.PASSING);
+        Instance failing = instance.withStatus(Status.CRITICAL);
+        for (int step = WarmUp.FIRST; step <= WarmUp.DONE; step++) {
+            store.put(Records.key("orders", "o1"), Records.value(Records.warmingUp(instance, step)));
+        }
+        for (Failure failure : List.of(Failure.NONE, Failure.PORT_OPEN, Failure.NONE)) {
+            store.put(
+                    Records.key("orders", "o1"),
+                    Records.value(failing.withDetails(failing.details().withFailure(failure))));
+        }
+        store.put(Records.key("orders", "o1"), Records.value(instance));
+        awaitEvents("orders", "registered", "critical", "passing");
     }
 
     @Test

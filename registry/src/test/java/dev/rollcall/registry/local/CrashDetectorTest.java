@@ -120,8 +120,8 @@ class CrashDetectorTest {
 
     @Test
     void restartedProcessIsListedAsFastAsANewOne() {
-        var web = web(80).check(CheckDefinition.of(CheckAction.parse("http://:80/"))
-                .interval(ofSeconds(30)));
+        var web = web(80).check(
+                        CheckDefinition.of(CheckAction.parse("http://:80/")).interval(ofSeconds(30)));
         probesFind(Outcome.PASS);
         agent.get(own -> own.services.deregister("web", "w"));
         register(web);
@@ -141,8 +141,8 @@ class CrashDetectorTest {
 
     @Test
     void repeatedRegistrationOfTheSameProcessChangesNothing() {
-        var web = web(80).check(CheckDefinition.of(CheckAction.parse("http://:80/"))
-                .interval(ofSeconds(30)));
+        var web = web(80).check(
+                        CheckDefinition.of(CheckAction.parse("http://:80/")).interval(ofSeconds(30)));
         probesFind(Outcome.PASS);
         agent.get(own -> own.services.deregister("web", "w"));
         register(web);

@@ -143,7 +143,8 @@ class PortWatchTest {
         register(web(80, DATABASE));
         failWithOpenPort();
         agent.get(own -> {
-            own.loop.run(() -> own.services.registrations().all().get(0).checks().crash());
+            own.loop.run(
+                    () -> own.services.registrations().all().get(0).checks().crash());
             return Future.succeededFuture(true);
         });
         assertEquals(CLOSED, after(ofSeconds(5)));

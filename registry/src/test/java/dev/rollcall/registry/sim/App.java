@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** A service on a host, and what its agent has been told about it: the model that the invariants compare with. */
 final class App {
     static final String CHECK = "check";
+    static final Duration WARM_UP = Duration.ofSeconds(10);
 
     /** A reason why an instance must get no traffic. */
     enum Reason {
@@ -73,6 +74,11 @@ final class App {
         return version % 3 == 2 ? Map.of() : Map.of(Routing.PORT, port + 1_000 + version);
     }
 
+    /** The first application of each host has a warm-up. */
+    boolean warmsUp() {
+        return port == 8080;
+    }
+
     boolean isRegistered() {
         return reasons.get(Reason.UNREGISTERED) == State.NO;
     }
@@ -86,6 +92,7 @@ final class App {
                 .id(id)
                 .address(address)
                 .port(port)
+                .warmUp(warmsUp() ? WARM_UP : Duration.ZERO)
                 .tag(tags().get(0))
                 .attributes(none -> none.withPorts(ports()))
                 .check(check.id(CHECK))

@@ -2,6 +2,7 @@ package dev.rollcall.registry.sim;
 
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.sim.App.Reason;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -33,7 +34,59 @@ final class Drills {
         List<Runnable> all = new ArrayList<>(
                 List.of(this::reload, this::handOver, this::replaceChecker, this::fillStore, this::loseQuorum));
         Collections.shuffle(all, new Random(world.random.nextLong()));
+        all.add(this::warmUp);
         return all;
+    }
+
+    /** Invariant: a recovered instance takes each step of its warm-up once and for its time, although its agent restarts. */
+    private void warmUp() {
+        List<Host> hosts = world.hosts.stream()
+                .filter(host -> host.apps.stream().anyMatch(app -> app.warmsUp() && app.certainlyHealthy()))
+                .toList();
+        if (hosts.isEmpty()) {
+            return;
+        }
+        Host host = world.any(hosts);
+        App app = host.apps.stream().filter(App::warmsUp).findFirst().orElseThrow();
+        world.trace("drill: " + app + " warms up");
+        Reason failure = app.firstReport == null ? Reason.FAILED_PROBES : Reason.FAILED_REPORT;
+        host.change(app, failure, true);
+        world.events.run(REACTION_MS);
+
+        long stepMs = App.WARM_UP.toMillis() / WarmUp.STEPS;
+        int full = WarmUp.fullWeightOf(
+                Objects.requireNonNull(world.store.instances().get(app.key())));
+        List<Integer> percents = new ArrayList<>();
+        long[] sinceMs = {0};
+        Runnable follow = () -> {
+            Instance stored = world.store.instances().get(app.key());
+            int percent = stored == null || !stored.isEndpoint() ? 0 : Math.round(100f * stored.weight() / full);
+            if (percent > 0 && (percents.isEmpty() || percents.get(percents.size() - 1) != percent)) {
+                world.require(world.events.nowMs() - sinceMs[0] >= stepMs, app + " leaves a step early: " + percents);
+                sinceMs[0] = world.events.nowMs();
+                percents.add(percent);
+            }
+        };
+        world.store.observers.add(follow);
+        host.change(app, failure, false);
+        int steps = 1 + world.random.nextInt(WarmUp.STEPS + 1);
+        for (long waitedMs = 0; percents.size() < steps && waitedMs < 2 * REACTION_MS; waitedMs += stepMs / 10) {
+            world.events.run(stepMs / 10);
+        }
+        world.events.run(stepMs / 2);
+        boolean handsOver = world.random.nextBoolean();
+        if (handsOver) {
+            host.handOver();
+        } else {
+            host.kill(true);
+        }
+        world.events.run(handsOver || world.random.nextBoolean() ? DOWN_MS : 0);
+        host.start();
+        world.events.run(Simulation.CONVERGENCE_MS);
+        world.store.observers.remove(follow);
+        world.require(
+                percents.equals(List.of(10, 30, 50, 70, 90, 100)), app + " has warmed up in the steps " + percents);
+        world.occurred(handsOver ? Feature.WARM_UP_AFTER_HANDOVER : Feature.WARM_UP_AFTER_KILL);
     }
 
     private void reload() {

@@ -10,7 +10,9 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -20,6 +22,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -128,6 +131,25 @@ class ImportSimulatorTest {
                                 .build());
         replicas.forEach(replica -> replica.loop.run(() -> replica.importer.changed(service)));
         return key;
+    }
+
+    @Test
+    void nextImporterContinuesAWarmUp() {
+        begin(1);
+        String key = set("orders", 2, Status.PASSING);
+        ServiceAttributes attributes = ServiceAttributes.NONE.withWarmUp(WarmUp.of(Duration.ofSeconds(50)));
+        truth.computeIfPresent(key, (same, pod) -> pod.withDetails(pod.details().withAttributes(attributes)));
+        List<Integer> weights = new ArrayList<>();
+        store.observers.add(() ->
+                weights.add(Objects.requireNonNull(store.instances().get(key)).weight()));
+        events.run(15_000);
+        assertEquals(List.of(10, 30), weights);
+
+        replicas.get(0).kill();
+        events.run(60_000);
+        new Replica().connect();
+        assertConverges(60_000);
+        assertEquals(List.of(10, 30, 50, 70, 90, 100), weights);
     }
 
     private AbandonedImports begin(int instances) {

@@ -7,6 +7,7 @@ import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.model.WarmUp;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +35,7 @@ final class Weights {
         boolean allows(Instance instance) {
             return instance.details().override().weight() == 0
                     ? mayBeLost
-                    : instance.weight() == confirmed || open.contains(instance.weight());
+                    : WarmUp.fullWeightOf(instance) == confirmed || open.contains(WarmUp.fullWeightOf(instance));
         }
     }
 

@@ -57,6 +57,9 @@ final class RegisterCommand extends RemoteCommand implements Runnable {
     @Option(names = "--weight", paramLabel = "N", description = "weight relative to the other instances (default: 100)")
     private @Nullable Integer weight;
 
+    @Option(names = "--warm-up", paramLabel = "TIME", description = "time over which it rises to its weight, like 60s")
+    private @Nullable String warmUp;
+
     @Option(
             names = "--check",
             paramLabel = "URL",
@@ -99,6 +102,7 @@ final class RegisterCommand extends RemoteCommand implements Runnable {
                 .put("tags", tags.isEmpty() ? null : new JsonArray(tags))
                 .put("meta", meta.isEmpty() ? null : meta())
                 .put("weight", weight)
+                .put("warmUp", warmUp)
                 .put("checks", checks.isEmpty() && tagChecks.isEmpty() ? null : checks()));
     }
 

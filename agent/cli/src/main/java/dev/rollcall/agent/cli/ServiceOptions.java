@@ -6,6 +6,7 @@ import dev.rollcall.net.Authority;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.NamedPorts;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.WarmUp;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,6 +53,9 @@ final class ServiceOptions {
 
     @Option(names = "--service-weight", paramLabel = "N", description = "relative weight (default: 100)")
     private int weight = ServiceDefinition.DEFAULT_WEIGHT;
+
+    @Option(names = "--service-warm-up", paramLabel = "TIME", description = "time over which it rises to its weight")
+    private Duration warmUp = Duration.ZERO;
 
     @Option(
             names = "--check",
@@ -124,7 +128,8 @@ final class ServiceOptions {
         tags.forEach(service::tag);
         service.wanAddress(wanAddress);
         NamedPorts.ofFlag(ports).forEach(service::port);
-        service.address(address).port(port()).weight(weight).build();
+        service.address(address).port(port()).weight(weight).warmUp(warmUp).build();
+        WarmUp.of(warmUp).problemWith(weight).ifPresent(problem -> require(false, "--service-warm-up: " + problem));
         require(ttl.toSeconds() >= ServiceDefinition.MIN_TTL_SECONDS, "--ttl must be at least 2s");
         require(rise == null || (rise >= 1 && rise <= 100), "--check-rise must be 1 to 100");
         require(fall == null || (fall >= 1 && fall <= 100), "--check-fall must be 1 to 100");
@@ -143,6 +148,7 @@ final class ServiceOptions {
         entry.put("address", address == null ? "" : address);
         entry.put("tags", tags.stream().distinct().toList());
         entry.put("wan-address", wanAddress);
+        entry.put("warm-up", warmUp.isZero() ? "" : warmUp.toSeconds() + "s");
         entry.put("meta", meta);
         entry.put("ports", NamedPorts.ofFlag(ports));
         return entry;

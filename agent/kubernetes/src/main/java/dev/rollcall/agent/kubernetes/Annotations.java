@@ -1,13 +1,17 @@
 package dev.rollcall.agent.kubernetes;
 
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.Values;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.model.WarmUp;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.Service;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,17 +26,24 @@ import java.util.stream.Stream;
  * @param target the candidates of the target whose instances it gets; empty if it names none
  */
 record Annotations(
-        String name, String port, List<String> tags, int weight, List<String> sharedWith, List<Target> target) {
+        String name,
+        String port,
+        List<String> tags,
+        int weight,
+        WarmUp warmUp,
+        List<String> sharedWith,
+        List<Target> target) {
     static final String PREFIX = "rollcall.dev/";
     static final String REGISTER = PREFIX + "register";
     static final String TARGET = PREFIX + "target";
     static final String PORT = PREFIX + "port";
     static final String SHARED_WITH = PREFIX + "shared-with";
-    static final Annotations NONE = new Annotations("", "", List.of(), 0, List.of(), List.of());
+    static final Annotations NONE = new Annotations("", "", List.of(), 0, WarmUp.NONE, List.of(), List.of());
 
     private static final String TAGS = PREFIX + "tags";
     private static final String WEIGHT = PREFIX + "weight";
-    private static final List<String> OF_REGISTER = List.of(PORT, TAGS, WEIGHT, SHARED_WITH);
+    private static final String WARM_UP = PREFIX + "warm-up";
+    private static final List<String> OF_REGISTER = List.of(PORT, TAGS, WEIGHT, WARM_UP, SHARED_WITH);
     private static final int MAX_CHARACTERS = 1_024;
     private static final int MAX_ITEMS = 32;
 
@@ -45,7 +56,7 @@ record Annotations(
             require(direction != SyncOptions.Direction.in, TARGET, "the sync runs with --direction in");
             require(service.getSpec().getSelector().isEmpty(), TARGET, "remove the selector of the Service");
             requireEndpoints(service, TARGET);
-            return new Annotations("", "", List.of(), 0, List.of(), target(text(given, TARGET)));
+            return new Annotations("", "", List.of(), 0, WarmUp.NONE, List.of(), target(text(given, TARGET)));
         }
         if (!registers(given)) {
             return NONE;
@@ -64,7 +75,7 @@ record Annotations(
         require(legal, SHARED_WITH, "give names of namespaces, separated by commas");
         name = name.equalsIgnoreCase("true") ? service.getMetadata().getName() : Labels.requireName(REGISTER, name);
         int number = weight.isEmpty() ? ServiceDefinition.DEFAULT_WEIGHT : Integer.parseInt(weight);
-        return new Annotations(name, port, items(given, TAGS), number, sharedWith, List.of());
+        return new Annotations(name, port, items(given, TAGS), number, warmUp(given, number), sharedWith, List.of());
     }
 
     /** Describes the first annotation or label that has no effect; empty if there is none. */
@@ -80,7 +91,8 @@ record Annotations(
                     return key + " has no effect without " + REGISTER;
                 }
             } else if (key.startsWith(PREFIX) && !key.equals(REGISTER) && !key.equals(TARGET)) {
-                return key + " is unknown on a Service: use register, port, tags, weight, shared-with or target";
+                return key
+                        + " is unknown on a Service: use register, port, tags, weight, warm-up, shared-with or target";
             }
         }
         return "";
@@ -103,7 +115,15 @@ record Annotations(
                 .map(Map.Entry::getKey)
                 .findFirst()
                 .orElse("");
-        return new Annotations(stored.registeredName(), port, stored.tags(), stored.weight(), sharedWith, List.of());
+        WarmUp warmUp = WarmUp.of(WarmUp.of(stored).time());
+        return new Annotations(
+                stored.registeredName(),
+                port,
+                stored.tags(),
+                WarmUp.fullWeightOf(stored),
+                warmUp,
+                sharedWith,
+                List.of());
     }
 
     /** Returns the label of {@link #name}, or an empty text. */
@@ -113,6 +133,17 @@ record Annotations(
 
     private static boolean registers(Map<String, String> given) {
         return given.containsKey(REGISTER) && !text(given, REGISTER).equalsIgnoreCase("false");
+    }
+
+    private static WarmUp warmUp(Map<String, String> given, int weight) {
+        String text = text(given, WARM_UP);
+        try {
+            WarmUp warmUp = text.isEmpty() ? WarmUp.NONE : WarmUp.of(Duration.ofSeconds(Values.seconds(text)));
+            warmUp.problemWith(weight).ifPresent(problem -> require(false, WARM_UP, problem));
+            return warmUp;
+        } catch (ConfigException | InvalidServiceException invalid) {
+            throw new IllegalArgumentException(WARM_UP + ": " + invalid.getMessage(), invalid);
+        }
     }
 
     private static List<Target> target(String text) {

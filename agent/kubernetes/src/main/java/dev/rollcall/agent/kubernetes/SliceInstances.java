@@ -98,8 +98,9 @@ record SliceInstances(Slice slice, List<Instance> instances, String problem) {
             case CRITICAL -> "not ready in Kubernetes";
             default -> "";
         };
-        InstanceDetails details =
-                InstanceDetails.NONE.withAttributes(names.withPorts(ports)).withReason(reason);
+        InstanceDetails details = InstanceDetails.NONE
+                .withAttributes(names.withPorts(ports).withWarmUp(asked.warmUp()))
+                .withReason(reason);
         Map<String, String> meta = new TreeMap<>();
         meta.put(NAMESPACE, service.namespace());
         meta.put(SERVICE, service.name());

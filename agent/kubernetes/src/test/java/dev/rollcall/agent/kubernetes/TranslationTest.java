@@ -11,6 +11,7 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.table.ServiceView;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.discovery.v1.EndpointSlice;
@@ -81,6 +82,21 @@ class TranslationTest {
     }
 
     @Test
+    void podsGetTheWarmUpOfTheirService() {
+        service("a", "@register: web, @warm-up: 1m");
+        slice("a", "s1", "web", "{addresses: [10.0.0.1]}");
+        Claims claims = new Claims();
+        claims.put(Objects.requireNonNull(all.get("a/web")));
+        claims.decide(null, Stream.empty());
+        Instance stored = WarmUp.atStep(claims.instances().iterator().next(), WarmUp.FIRST);
+        assertEquals(10, stored.weight());
+        assertEquals(100, Annotations.of(stored, List.of()).weight());
+        assertEquals(
+                WarmUp.of(Duration.ofMinutes(1)),
+                Annotations.of(stored, List.of()).warmUp());
+    }
+
+    @Test
     void podIsOneInstanceAndTerminatingWins() {
         service("a", "@register: ' Order_Service ', @tags: 'x, ü,', @weight: '7'");
         slice("a", "s1", "web", "{addresses: [10.0.0.1], targetRef: {name: p}}");
@@ -103,7 +119,16 @@ class TranslationTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"weight, 0", "weight, 1.5", "port, grpc", "tag, x", "target, db", "shared-with, a b"})
+    @CsvSource({
+        "weight, 0",
+        "weight, 1.5",
+        "warm-up, soon",
+        "warm-up, 2h",
+        "port, grpc",
+        "tag, x",
+        "target, db",
+        "shared-with, a b"
+    })
     void wrongAnnotationIsNamedAndCostsNoTraffic(String name, String value) {
         service("a", "@register: web, @port: dns");
         slice("a", "s1", "web", "{addresses: [10.0.0.1]}");

@@ -11,6 +11,7 @@ import dev.rollcall.agent.xds.XdsProto.Weight;
 import dev.rollcall.registry.balance.TrafficShares;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Split;
+import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.table.ServiceView;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
@@ -135,15 +136,20 @@ final class Assignments {
     private static Function<Instance, String> groups(ServiceView view) {
         Split split = view.rules().split();
         if (split.isEmpty()) {
-            return endpoint -> "w" + endpoint.effectiveWeight();
+            return Assignments::weightGroup;
         }
         List<String> tags = List.copyOf(split.percents().keySet());
         Map<String, String> byId = new HashMap<>();
         for (Instance instance : view.instances()) {
             int part = tags.indexOf(split.partOf(instance));
-            byId.put(instance.id(), "w" + instance.effectiveWeight() + (part < 0 ? "" : "-part" + part));
+            byId.put(instance.id(), weightGroup(instance) + (part < 0 ? "" : "-part" + part));
         }
         return endpoint -> Objects.requireNonNull(byId.get(endpoint.id()));
+    }
+
+    /** An instance that warms up has a group of its own, so that its steps do not rename its locality. */
+    private static String weightGroup(Instance instance) {
+        return WarmUp.reduces(instance) ? "warm-up-" + instance.id() : "w" + instance.effectiveWeight();
     }
 
     /** Returns an assignment without its name. */

@@ -8,6 +8,7 @@ import dev.rollcall.agent.xds.Assignments.Standby;
 import dev.rollcall.agent.xds.XdsProto.ClusterLoadAssignment;
 import dev.rollcall.agent.xds.XdsProto.LbEndpoint;
 import dev.rollcall.agent.xds.XdsProto.LocalityEndpoints;
+import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceRules;
@@ -83,6 +84,15 @@ class AssignmentsTest {
                         instance("10.0.0.1", 80, "", 100),
                         instance("10.0.0.2", 80, "", 300),
                         instance("10.0.0.3", 80, "", 100)));
+    }
+
+    @Test
+    void stepsOfAWarmUpChangeTheWeightAndKeepTheLocality() throws IOException {
+        Instance cold = instance("10.0.0.1", 80, "", 100);
+        ClusterLoadAssignment first = assignment("", List.of(Records.warmingUp(cold, 1)));
+        ClusterLoadAssignment second = assignment("", List.of(Records.warmingUp(cold, 2)));
+        assertEquals(List.of("0  30 [10.0.0.1:80=30]"), localities(second));
+        assertEquals(first.getEndpoints(0).getLocality(), second.getEndpoints(0).getLocality());
     }
 
     @Test

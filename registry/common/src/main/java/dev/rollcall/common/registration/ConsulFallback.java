@@ -35,6 +35,8 @@ final class ConsulFallback {
             Map<String, ?> tagged = Map.of("Address", wan.host(), "Port", Math.max(0, wan.port()));
             service.put("TaggedAddresses", Map.of("wan", tagged));
         }
+        // Those agents have no warm-up.
+        service.remove("warm-up");
         int weight = service.remove("weight") instanceof Integer given ? given : WEIGHT_UNIT;
         // Agents before 0.2.0 know only the first form.
         if (weight % WEIGHT_UNIT == 0) {

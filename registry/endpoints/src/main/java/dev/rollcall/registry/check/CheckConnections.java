@@ -166,7 +166,8 @@ final class CheckConnections {
      * server's process never sees the connection.
      */
     Future<?> connects(Target target, long timeoutMs) {
-        NetClient client = target.tls() == null ? portProbes : clients(target.tls()).tcp();
+        NetClient client =
+                target.tls() == null ? portProbes : clients(target.tls()).tcp();
         return tcp(client, target, timeoutMs, Future::succeededFuture);
     }
 

@@ -67,6 +67,9 @@ final class HealthCheck {
     /** Whether the status is that of {@link #crash}, and the service has not reported since. */
     private boolean crashed;
 
+    /** Whether the status of this TTL check is from an earlier run of the agent, and the service has had less than a TTL to report. */
+    private boolean awaitsReport;
+
     private Sign sign = Sign.NONE;
 
     /** Until this time, a new process is expected: the check runs like that of a new instance, but stays critical. */
@@ -117,6 +120,12 @@ final class HealthCheck {
         source.start();
         if (state.status() == Status.STARTING) {
             startingTimer = loop.after(MAX_STARTING_MS, this::startedTooLongAgo);
+        } else if (last != null && definition.action() instanceof CheckAction.Ttl reports) {
+            awaitsReport = true;
+            startingTimer = loop.after(reports.ttl().toMillis(), () -> {
+                awaitsReport = false;
+                owner.onStatus.run();
+            });
         }
     }
 
@@ -204,6 +213,8 @@ final class HealthCheck {
         }
         CheckResult result = new CheckResult(outcomeOf(status), text);
         timer.renew();
+        redefined |= awaitsReport && status == Status.CRITICAL;
+        awaitsReport = false;
         // The text of a new process replaces the reason, even if the status stays critical.
         redefined |= crashed;
         apply(result, state.with(status));
@@ -214,6 +225,7 @@ final class HealthCheck {
         set(new CheckResult(Outcome.REFUSED, CRASHED), state.with(Status.CRITICAL));
         reason = CRASHED;
         crashed = true;
+        awaitsReport = false;
     }
 
     boolean hasCrashed() {
@@ -255,7 +267,8 @@ final class HealthCheck {
 
     private static boolean isSame(String host, int port, HostPort endpoint) {
         return port == endpoint.port()
-                && (host.equalsIgnoreCase(endpoint.host()) || THIS_HOST.matcher(host).matches());
+                && (host.equalsIgnoreCase(endpoint.host())
+                        || THIS_HOST.matcher(host).matches());
     }
 
     private static Outcome outcomeOf(Status status) {
@@ -358,6 +371,11 @@ final class HealthCheck {
     /** Whether the results so far allow no traffic. */
     boolean failed() {
         return conclusive() && !state.status().getsTraffic();
+    }
+
+    /** Like {@link #failed}, unless the TTL has ended because no agent took the reports. */
+    boolean failedByService() {
+        return failed() && !awaitsReport;
     }
 
     Status status() {

@@ -310,6 +310,12 @@ public final class HealthChecks {
         return ofStatus().anyMatch(HealthCheck::failed);
     }
 
+    /** Like {@link #failed}, except for a TTL that has ended because the agent was stopped. The service then has one more TTL to report. */
+    @API(status = API.Status.INTERNAL)
+    public boolean failedByService() {
+        return ofStatus().anyMatch(HealthCheck::failedByService);
+    }
+
     /** @deprecated use {@link #conclusive} */
     @Deprecated(since = "0.2.0")
     public boolean probed() {

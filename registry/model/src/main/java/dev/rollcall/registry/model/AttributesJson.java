@@ -28,6 +28,9 @@ final class AttributesJson {
         if (!attributes.checkTags().isEmpty()) {
             json.put("checkTags", new JsonArray(attributes.checkTags()));
         }
+        if (attributes.warmUp().isSet()) {
+            json.put("warmUp", attributes.warmUp().encode());
+        }
         return attributes.addressInherited() ? json.put("addressInherited", true) : json;
     }
 
@@ -42,6 +45,7 @@ final class AttributesJson {
         return ServiceAttributes.NONE
                 .withAddressInherited(Boolean.TRUE.equals(json.getValue("addressInherited")))
                 .withCheckTags(checkTags)
+                .withWarmUp(WarmUp.decode(json.getValue("warmUp")))
                 .withPorts(NamedPorts.usable(json.getValue("ports")));
     }
 

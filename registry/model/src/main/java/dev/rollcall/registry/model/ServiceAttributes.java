@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param checkTags the tags that checks decide, whether the instance has them or not. A definition takes them from its checks
  * @param wanAddress {@code HOST} or {@code HOST:PORT} at which other sites reach the instance; empty for its own address
  * @param site see {@link Instance#site}
+ * @param warmUp see {@link ServiceDefinition.Builder#warmUp}
  */
 public record ServiceAttributes(
         String name,
@@ -29,7 +30,8 @@ public record ServiceAttributes(
         Map<String, Integer> ports,
         List<String> checkTags,
         String wanAddress,
-        String site) {
+        String site,
+        WarmUp warmUp) {
     public static final ServiceAttributes NONE =
             new ServiceAttributes("", "", null, false, "", Map.of(), List.of(), "", "");
 
@@ -38,42 +40,64 @@ public record ServiceAttributes(
         checkTags = List.copyOf(checkTags);
     }
 
+    /** Creates attributes without a warm-up. */
+    public ServiceAttributes(
+            String name,
+            String id,
+            @Nullable StatusWeights weights,
+            boolean addressInherited,
+            String consulExtension,
+            Map<String, Integer> ports,
+            List<String> checkTags,
+            String wanAddress,
+            String site) {
+        this(name, id, weights, addressInherited, consulExtension, ports, checkTags, wanAddress, site, WarmUp.NONE);
+    }
+
+    @API(status = API.Status.INTERNAL)
+    public ServiceAttributes withWarmUp(WarmUp newWarmUp) {
+        return new ServiceAttributes(
+                name, id, weights, addressInherited, consulExtension, ports, checkTags, wanAddress, site, newWarmUp);
+    }
+
     public ServiceAttributes withNames(String newName, String newId) {
         return new ServiceAttributes(
-                newName, newId, weights, addressInherited, consulExtension, ports, checkTags, wanAddress, site);
+                newName, newId, weights, addressInherited, consulExtension, ports, checkTags, wanAddress, site, warmUp);
     }
 
     public ServiceAttributes withWeights(@Nullable StatusWeights newWeights) {
         return new ServiceAttributes(
-                name, id, newWeights, addressInherited, consulExtension, ports, checkTags, wanAddress, site);
+                name, id, newWeights, addressInherited, consulExtension, ports, checkTags, wanAddress, site, warmUp);
     }
 
     public ServiceAttributes withAddressInherited(boolean inherited) {
-        return new ServiceAttributes(name, id, weights, inherited, consulExtension, ports, checkTags, wanAddress, site);
+        return new ServiceAttributes(
+                name, id, weights, inherited, consulExtension, ports, checkTags, wanAddress, site, warmUp);
     }
 
     public ServiceAttributes withConsulExtension(String json) {
-        return new ServiceAttributes(name, id, weights, addressInherited, json, ports, checkTags, wanAddress, site);
+        return new ServiceAttributes(
+                name, id, weights, addressInherited, json, ports, checkTags, wanAddress, site, warmUp);
     }
 
     public ServiceAttributes withPorts(Map<String, Integer> newPorts) {
         return new ServiceAttributes(
-                name, id, weights, addressInherited, consulExtension, newPorts, checkTags, wanAddress, site);
+                name, id, weights, addressInherited, consulExtension, newPorts, checkTags, wanAddress, site, warmUp);
     }
 
     public ServiceAttributes withWanAddress(String address) {
         return new ServiceAttributes(
-                name, id, weights, addressInherited, consulExtension, ports, checkTags, address, site);
+                name, id, weights, addressInherited, consulExtension, ports, checkTags, address, site, warmUp);
     }
 
     ServiceAttributes withSite(String from) {
         return new ServiceAttributes(
-                name, id, weights, addressInherited, consulExtension, ports, checkTags, wanAddress, from);
+                name, id, weights, addressInherited, consulExtension, ports, checkTags, wanAddress, from, warmUp);
     }
 
     public ServiceAttributes withCheckTags(List<String> tags) {
         return new ServiceAttributes(
-                name, id, weights, addressInherited, consulExtension, ports, tags, wanAddress, site);
+                name, id, weights, addressInherited, consulExtension, ports, tags, wanAddress, site, warmUp);
     }
 
     /** Returns all texts, for limits and estimates of memory. */

@@ -333,6 +333,15 @@ public record ServiceDefinition(
             return this;
         }
 
+        /**
+         * Sets the time over which the instance rises to its weight when it is new or has recovered; zero for none.
+         *
+         * @throws InvalidServiceException unless the time is whole seconds up to 1 h
+         */
+        public Builder warmUp(Duration time) {
+            return attributes(given -> given.withWarmUp(WarmUp.of(time)));
+        }
+
         public Builder tag(String tag) {
             tags.add(tag);
             return this;

@@ -50,6 +50,11 @@ public final class RegistrationOptions {
         return new RegistrationOptions(instance.withWeight(share));
     }
 
+    /** Sets the time over which the instance rises to its weight when it is new or has recovered: whole seconds up to 1 h; none by default. */
+    public RegistrationOptions withWarmUp(Duration time) {
+        return new RegistrationOptions(instance.withWarmUp(time));
+    }
+
     /** Sets all tags. */
     public RegistrationOptions withTags(String... all) {
         return new RegistrationOptions(instance.withTags(all));

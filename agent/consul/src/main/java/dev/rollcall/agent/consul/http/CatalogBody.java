@@ -188,6 +188,9 @@ record CatalogBody(
         if (samePort && given.attributes().ports().isEmpty()) {
             changed.attributes(sent -> sent.withPorts(earlier.attributes().ports()));
         }
+        if (wasRead) {
+            changed.warmUp(earlier.attributes().warmUp().time());
+        }
         StatusWeights shown = StatusWeights.of(earlier.weight());
         if (wasRead && shown.equals(given.attributes().weights())) {
             changed.weight(earlier.weight());

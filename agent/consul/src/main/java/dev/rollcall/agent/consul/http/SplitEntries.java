@@ -2,6 +2,7 @@ package dev.rollcall.agent.consul.http;
 
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SmallWeights;
+import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.table.ServiceView;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -10,7 +11,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Shows the split and the ranks of a service in the entries that a request has selected. */
+/** Shows the split, the warm-ups and the ranks of a service in the entries that a request has selected. */
 final class SplitEntries {
     /** The smallest weight of a split that has no {@link SmallWeights}. Rounding a smaller one would distort its share. */
     private static final double MIN_LARGE_WEIGHT = 20;
@@ -20,6 +21,7 @@ final class SplitEntries {
     /** @param selected is read twice, so that the entries need not be in memory together */
     static Stream<ServiceEntry> of(ServiceView view, Supplier<Stream<ServiceEntry>> selected) {
         if (view.rules().split().isEmpty()
+                && view.instances().stream().noneMatch(WarmUp::reduces)
                 && view.instances().stream()
                         .allMatch(one -> one.details().doubt().isConfirmed())) {
             return selected.get();
@@ -28,7 +30,9 @@ final class SplitEntries {
                 .endpointsOf(selected.get().map(ServiceEntry::instance).toList());
         List<String> parts =
                 endpoints.stream().map(view.rules().split()::partOf).toList();
-        boolean divided = parts.stream().distinct().count() > 1;
+        // Consul's units are too coarse for the shares of a split and for the steps of a warm-up.
+        boolean divided =
+                parts.stream().distinct().count() > 1 || endpoints.stream().anyMatch(WarmUp::reduces);
         int[] shares = endpoints.stream().mapToInt(Instance::effectiveWeight).toArray();
         int[] shown = divided ? scaled(shares, parts) : shares;
         Map<String, Integer> weights = new HashMap<>();

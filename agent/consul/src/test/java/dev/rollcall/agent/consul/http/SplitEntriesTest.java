@@ -3,6 +3,8 @@ package dev.rollcall.agent.consul.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
@@ -71,6 +73,14 @@ class SplitEntriesTest {
         agent.put("web", "g2", Status.PASSING, "green");
         agent.put("web", "g3", Status.PASSING, "green");
         assertEquals("b1=5940 g=20 g2=20 g3=20", split(1));
+    }
+
+    @Test
+    void weightsShowAWarmUpAndASplitKeepsItsShares() {
+        Instance cold = Records.instance("web", "n", "10.0.0.9", Status.PASSING);
+        agent.put(Records.warmingUp(cold, 1));
+        assertEquals("n=25 b1=250 b2=250 g=250", weights(agent.get(WEB + "?passing")));
+        assertEquals("n=12 b1=120 b2=120 g=252", split(50));
     }
 
     @Test

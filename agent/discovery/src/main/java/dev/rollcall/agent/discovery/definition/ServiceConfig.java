@@ -28,6 +28,7 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
             "ports",
             "zone",
             "weight",
+            "warm-up",
             "tags",
             "meta",
             "ttl",
@@ -112,7 +113,12 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
             for (YamlNode.Entry entry : mapping.entries().values()) {
                 apply(service, mapping, entry);
             }
-            return service.build();
+            ServiceDefinition built = service.build();
+            built.attributes()
+                    .warmUp()
+                    .problemWith(built.weight())
+                    .ifPresent(problem -> warnings.accept(name + ": " + problem));
+            return built;
         } catch (InvalidServiceException e) {
             throw new ConfigException(mapping.place() + ": " + e.getMessage());
         }
@@ -141,6 +147,7 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
             case "wan-address" -> service.wanAddress(entry.text());
             case "zone" -> service.zone(entry.text());
             case "weight" -> service.weight(entry.read(text -> (int) Values.number(text, 1, 65_535)));
+            case "warm-up" -> service.warmUp(Duration.ofSeconds(entry.read(text -> (long) Values.seconds(text))));
             case "ttl" -> service.ttl(Duration.ofSeconds(entry.read(text -> (long) Values.seconds(text))));
             case "tags" -> {
                 for (YamlNode tag : entry.value().asList("tags")) {

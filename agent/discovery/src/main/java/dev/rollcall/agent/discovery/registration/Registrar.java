@@ -21,6 +21,7 @@ import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.StatusWeights;
+import dev.rollcall.registry.model.WarmUp;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import java.time.Duration;
@@ -123,13 +124,16 @@ public final class Registrar {
                 given.name(), () -> finder.withId(given.registeredId()).compose(register));
     }
 
-    /** Keeps what a client cannot write back if it knows only weights by status: a finer weight, the TTL, named ports, and the default check. */
+    /** Keeps what a client cannot write back if it knows only weights by status: a finer weight, the TTL, the warm-up, named ports, and the default check. */
     private static ServiceDefinition merged(ServiceDefinition given, List<LocalService> sameId) {
         ServiceDefinition.Builder merged = given.toBuilder();
         for (LocalService local : sameId) {
             Instance earlier = local.instance();
             if (LocalViews.sharesIds(local) && earlier.service().equals(given.name())) {
                 merged.ttl(Duration.ofSeconds(earlier.ttlSeconds()));
+                if (!given.attributes().warmUp().isSet()) {
+                    merged.warmUp(WarmUp.of(earlier).time());
+                }
                 merged.portCheck(
                         given.port() != 0 && !earlier.details().checks().isEmpty());
                 if (given.port() == earlier.port() && given.attributes().ports().isEmpty()) {

@@ -24,6 +24,8 @@ final class ExternalBody {
             "tags",
             "meta",
             "weight",
+            "warmUp",
+            "warm-up",
             "checks");
 
     private static final List<String> TARGETS = List.of("target", "http", "tcp", "grpc");

@@ -451,6 +451,12 @@ public enum Flag {
     SERVICE_META(Section.SERVICE, "K=V", "", "Metadata entry of the instance.", Trait.APP, Trait.REPEATED),
     SERVICE_ZONE(Section.SERVICE, "ZONE", "--zone", "Zone of the instance.", Trait.APP),
     SERVICE_WEIGHT(Section.SERVICE, "N", "100", "Load-balancing weight, relative to the other instances.", Trait.APP),
+    SERVICE_WARM_UP(
+            Section.SERVICE,
+            "TIME",
+            "0s",
+            "Time over which a new or recovered instance rises to its weight, at most 1h.",
+            Trait.APP),
     CHECK(
             Section.SERVICE,
             "URL",

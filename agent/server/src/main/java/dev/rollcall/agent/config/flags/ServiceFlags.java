@@ -92,6 +92,7 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
                     .wanAddress(settings.value(Flag.SERVICE_WAN_ADDRESS, "", text -> text))
                     .zone(settings.value(Flag.SERVICE_ZONE, zone, text -> text))
                     .weight(settings.number(Flag.SERVICE_WEIGHT, ServiceDefinition.DEFAULT_WEIGHT, 1, 65_535))
+                    .warmUp(Duration.ofSeconds(settings.value(Flag.SERVICE_WARM_UP, 0, Values::seconds)))
                     .ttl(Duration.ofSeconds(
                             settings.value(Flag.TTL, ServiceDefinition.DEFAULT_TTL_SECONDS, Values::seconds)));
             NamedPorts.ofFlag(port.values()).forEach(service::port);
@@ -103,7 +104,12 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
             }
             labels(service);
             checks().forEach(service::check);
-            return service.build();
+            ServiceDefinition built = service.build();
+            built.attributes()
+                    .warmUp()
+                    .problemWith(built.weight())
+                    .ifPresent(problem -> warnings.add(name.value() + ": " + problem));
+            return built;
         } catch (InvalidServiceException e) {
             throw new ConfigException(name.origin() + " " + name.value() + ": " + e.getMessage());
         }

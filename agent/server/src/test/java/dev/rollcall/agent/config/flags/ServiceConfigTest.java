@@ -7,15 +7,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.discovery.definition.ServiceConfig;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.StatusCodes;
+import dev.rollcall.registry.model.WarmUp;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -55,6 +59,28 @@ class ServiceConfigTest {
                         .fall(5)
                         .build()),
                 service.checks());
+    }
+
+    @Test
+    void flagsVariablesAndFilesSetAWarmUp() throws Exception {
+        String web = "--service web --service-port 80";
+        WarmUp minute = WarmUp.of(Duration.ofMinutes(1));
+        assertEquals(
+                minute,
+                only(web + " --service-warm-up 60s", Map.of()).attributes().warmUp());
+        assertEquals(
+                minute,
+                only(web, Map.of("ROLLCALL_APP_WARM_UP", "1m")).attributes().warmUp());
+        byte[] body = "{\"port\":80,\"weight\":9,\"warm-up\":\"60s\"}".getBytes(StandardCharsets.UTF_8);
+        List<String> warnings = new ArrayList<>();
+        assertEquals(
+                minute,
+                ServiceConfig.ofRequest(body, "web", "w", warnings::add)
+                        .attributes()
+                        .warmUp());
+        assertTrue(warnings.toString().contains("the weight 9 is too small"), warnings::toString);
+        assertRefused(web + " --service-warm-up 2h", "warm-up of 7200s is out of range");
+        assertRefused(web + " --service-warm-up soon", "is not a time");
     }
 
     @Test
@@ -243,7 +269,7 @@ class ServiceConfigTest {
             value = {
                 "service: []|line 1, column 1: unknown key 'service', known are services; for files of Consul, use --config-dir",
                 "services: {a: 1}|line 1, column 11: services must be a list",
-                "services: [{name: a, port: 1, prot: 2}]|line 1, column 31: unknown key 'prot', known are name, service, id, address, wan-address, port, ports, zone, weight, tags, meta, ttl, checks",
+                "services: [{name: a, port: 1, prot: 2}]|line 1, column 31: unknown key 'prot', known are name, service, id, address, wan-address, port, ports, zone, weight, warm-up, tags, meta, ttl, checks",
                 "services: [{name: a, port: 1, port: 2}]|line 1, column 31: 'port' is given twice",
                 "services: [{port: 1}]|line 1, column 12: this service has no 'name'",
                 "services: [{name: a}]|line 1, column 12: this service has no 'port'",
