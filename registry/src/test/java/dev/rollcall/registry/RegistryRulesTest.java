@@ -2,6 +2,7 @@ package dev.rollcall.registry;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -53,6 +54,34 @@ class RegistryRulesTest {
             .should()
             .beFreeOfCycles()
             .ignoreDependency(FORMER_NAMES, DescribedPredicate.alwaysTrue());
+
+    /** Each stage of the table knows only the one before it, and none knows the facade that connects them. */
+    @ArchTest
+    static final ArchRule TABLE_HAS_THREE_STAGES = layeredArchitecture()
+            .consideringOnlyDependenciesInLayers()
+            .layer("records")
+            .definedBy("..registry.table.records..")
+            .layer("corrections")
+            .definedBy("..registry.table.corrections..")
+            .layer("ranks")
+            .definedBy("..registry.table.ranks..")
+            .layer("facade")
+            .definedBy("..registry.table")
+            .whereLayer("records")
+            .mayNotAccessAnyLayer()
+            .whereLayer("corrections")
+            .mayOnlyAccessLayers("records")
+            .whereLayer("ranks")
+            .mayOnlyAccessLayers("corrections");
+
+    @ArchTest
+    static final ArchRule RANKS_ARE_PURE = noClasses()
+            .that()
+            .resideInAPackage("..registry.table.ranks..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage(
+                    "io.vertx..", "org.slf4j..", "..registry.port..", "..registry.loop..", "..registry.check..");
 
     /** The model must not depend on how instances are stored, displayed or resolved. */
     @ArchTest

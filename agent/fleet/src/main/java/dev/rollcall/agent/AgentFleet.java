@@ -15,6 +15,7 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.table.EndpointListener;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Deployable;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -192,7 +193,7 @@ public final class AgentFleet {
     /** An agent is current when a quorum has confirmed its lists, and it has the lease and the records of its instances. */
     private void recover(long sinceNanos) throws InterruptedException {
         for (Registry agent : agents) {
-            while (agent.table().isOutdated()
+            while (agent.table().freshness() != Freshness.CURRENT
                     || TimeUnit.MILLISECONDS.toNanos(agent.table().ageMs()) > System.nanoTime() - sinceNanos
                     || agent.services().list().await().stream()
                             .anyMatch(service -> service.state() != RegistrationState.REGISTERED)) {

@@ -53,6 +53,7 @@ import dev.rollcall.common.platform.Platform;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.records.Freshness;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.sqlite.DataDirectory;
 import io.vertx.core.Future;
@@ -371,7 +372,7 @@ public final class Agent {
         serving = created;
         // A gateway whose unit is ordered after this one has to start during an outage too.
         table.ready().onSuccess(ready -> {
-            if (table.isFromDisk()) {
+            if (table.freshness() == Freshness.SAVED) {
                 tellSupervisors();
             }
         });

@@ -5,6 +5,7 @@ import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonArray;
@@ -30,7 +31,7 @@ record DatacenterWarning(
         if (!table.directory().name().isEmpty()) {
             return;
         }
-        if (table.isStale()) {
+        if (table.freshness().isAtBest(Freshness.STALE)) {
             vertx.setTimer(WAIT_MS, id -> check(attempt));
             return;
         }

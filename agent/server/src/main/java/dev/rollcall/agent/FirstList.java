@@ -2,6 +2,7 @@ package dev.rollcall.agent;
 
 import dev.rollcall.agent.api.http.StoreErrors;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.records.Freshness;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -39,7 +40,9 @@ final class FirstList {
     }
 
     private Future<Void> poll(long remainingMs) {
-        if (over || (table.ready().succeeded() && !table.isStale()) || isRefusal(table.storeError())) {
+        if (over
+                || (table.ready().succeeded() && !table.freshness().isAtBest(Freshness.STALE))
+                || isRefusal(table.storeError())) {
             over = true;
             return Future.succeededFuture();
         }

@@ -4,6 +4,7 @@ import dev.rollcall.agent.api.http.StoreErrors;
 import dev.rollcall.agent.base.net.LostNetwork;
 import dev.rollcall.common.store.NotAdmittedException;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.records.Freshness;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Vertx;
@@ -55,7 +56,7 @@ record OutageWatch(AgentRole role, EndpointTable table, LostNetwork network, Out
         Throwable failure = table.storeError();
         if (failure != null) {
             unavailable.put("store", failure.getMessage() + " (" + advice(failure) + ")");
-        } else if (table.ready().succeeded() && table.isStale()) {
+        } else if (table.ready().succeeded() && table.freshness().isAtBest(Freshness.STALE)) {
             unavailable.put("store", "no quorum has confirmed the lists (" + storeAdvice() + ")");
         }
         for (OutageLog.Line line : outages.update(System.nanoTime(), unavailable)) {

@@ -40,6 +40,7 @@ import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.sites.SiteImporters;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonArray;
@@ -129,8 +130,13 @@ final class RemoteOperations {
         this.agentRoutes = new AgentListRoutes(
                 new AgentList(reader, loop::currentTimeMillis, maxBytes), presence, members, table, gate);
         this.node = registry.services().node();
-        this.nodes =
-                new NodeList(loop, reader, new ServerList(members, loop::nanoTime), self, table::isOutdated, maxBytes);
+        this.nodes = new NodeList(
+                loop,
+                reader,
+                new ServerList(members, loop::nanoTime),
+                self,
+                () -> table.freshness() != Freshness.CURRENT,
+                maxBytes);
         this.external =
                 new ExternalRegistrar(registrar, definitions, new ExternalNodes(loop, reader, definitions), nodes);
         this.instanceRoutes = new InstanceRoutes(registrar, external, new Rules(registry.table()), gate);

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Follows the keys of all agents while this one is elected. When the lease of an agent has expired, it adds the time to its
- * record, and deletes that after an hour, or when the agent runs again. Thread-safe.
+ * record, and deletes that after an hour, or when the agent runs again. It also runs the {@link UserCount}. Thread-safe.
  */
 public final class VanishedAgents {
     /** Maximum number of vanished agents of one user that stay listed. */
@@ -44,6 +44,7 @@ public final class VanishedAgents {
     private final EventLoopExecutor loop;
     private final KeyValue store;
     private final long maxBytes;
+    private final UserCount users;
 
     /** Each has the revision of its record, which may be invalid. */
     private volatile AgentRuns<Long> runs;
@@ -62,6 +63,7 @@ public final class VanishedAgents {
         this.store = store;
         this.maxBytes = maxBytes;
         this.runs = noRuns(maxBytes);
+        this.users = new UserCount(loop, store);
     }
 
     private static AgentRuns<Long> noRuns(long maxBytes) {
@@ -96,6 +98,7 @@ public final class VanishedAgents {
             mirror = null;
         }
         clear();
+        users.stop();
         alive = 0;
         vanished = 0;
     }
@@ -139,6 +142,7 @@ public final class VanishedAgents {
     }
 
     private void sweep() {
+        boolean changed = due;
         due = false;
         if (listing || mirror == null) {
             return;
@@ -164,6 +168,9 @@ public final class VanishedAgents {
             }
         }
         alive = running.size();
+        if (changed) {
+            users.changed(alive);
+        }
         vanished = byUser.values().stream().mapToInt(Set::size).sum();
         timer = loop.after(SWEEP_MS, runs.budget().hasSpaceAgain() ? mirror::start : this::sweep);
         if (!sweeping) {

@@ -3,6 +3,7 @@ package dev.rollcall.registry.dns;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.records.Freshness;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
@@ -103,7 +104,7 @@ public final class DnsResolver {
         int question = 31 * name.hashCode() + type.intValue();
         int rotation = rotations.getAndIncrement(Math.floorMod(complete ? question : ~question, ROTATION_SLOTS));
         QueryData data = new QueryData(services, lookup.directory(), catalog, version == null ? 0 : version.index());
-        int ttl = lookup.isOutdated() ? Math.max(ttlSeconds, STALE_TTL_SECONDS) : ttlSeconds;
+        int ttl = lookup.freshness() != Freshness.CURRENT ? Math.max(ttlSeconds, STALE_TTL_SECONDS) : ttlSeconds;
         return answer(new DnsZone.Question(data, name, type, ttl, rotation));
     }
 

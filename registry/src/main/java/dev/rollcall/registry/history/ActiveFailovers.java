@@ -4,6 +4,7 @@ import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.TableSnapshot;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +48,7 @@ public final class ActiveFailovers {
         if (!elected.equals(recorder)) {
             return;
         }
-        boolean known = table.directory().inUse() && !table.isOutdated();
+        boolean known = table.directory().inUse() && table.freshness() == Freshness.CURRENT;
         Future<@Nullable Map<String, String>> step = known ? update(elected, stored) : Future.succeededFuture();
         step.onComplete(done -> store.loop().after(TICK_MS, () -> tick(elected, done.result())));
     }

@@ -10,6 +10,7 @@ import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.TableSnapshot;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -114,7 +115,7 @@ public final class History {
     }
 
     private void restoreWithRetry(EndpointTable table) {
-        if (!closed && table.isFromDisk()) {
+        if (!closed && table.freshness() == Freshness.SAVED) {
             loop.after(SAVED_LISTS_CHECK_MS, () -> restoreWithRetry(table));
         } else if (!closed) {
             new EarlierLosses(reader, table)

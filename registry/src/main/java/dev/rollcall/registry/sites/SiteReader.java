@@ -12,6 +12,7 @@ import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.OnDemand;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Objects;
@@ -281,7 +282,8 @@ final class SiteReader {
                 return misconfigured("the site does not deliver " + service + ": check the permissions of the link");
             }
         }
-        boolean silent = table.isOutdated() && loop.monotonicMs() - listed.sinceMs() > FIRST_PROBE_MS;
+        boolean silent =
+                table.freshness() != Freshness.CURRENT && loop.monotonicMs() - listed.sinceMs() > FIRST_PROBE_MS;
         return silent ? unreadable("it does not respond") : Optional.empty();
     }
 

@@ -3,6 +3,7 @@ package dev.rollcall.registry.sim;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
@@ -86,6 +87,8 @@ final class Disasters {
             } else if (!agentRuns && lease != 0 && events.nowMs() >= expiresAtMs) {
                 site.store.keys.expire(lease);
                 lease = 0;
+            } else if (!agentRuns && lease != 0) {
+                site.store.announce(List.of(InstanceRecord.instanceKey(SERVICE, id)), true);
             }
         }
     }

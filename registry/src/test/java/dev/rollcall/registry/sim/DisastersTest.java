@@ -6,6 +6,7 @@ import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.ServiceUsers;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
@@ -86,11 +87,13 @@ class DisastersTest {
 
         expect(13_000, "w1");
         assertEquals(List.of("e1 e2 e3", "w1"), lists);
-        assertEquals(3, east.sidecar().table.doubts().unreachable());
-        assertEquals(4, east.sidecar().table.doubts().unconfirmed(Doubt.Reason.NO_STORE));
+        assertEquals(3, east.sidecar().table.report().unreachable());
+        assertEquals(4, east.sidecar().table.report().unconfirmed(Doubt.Reason.NO_STORE));
         east.dead.clear();
-        expect(5_000, "e1 e2 e3 w1");
-        expect(31_000, "e1 e2 e3");
+        expect(5_000, "e1 e2 w1");
+        expect(31_000, "e1 e2");
+        east.nodes.forEach(node -> node.link.setCut(false));
+        expect(25_000, "e1 e2 e3");
     }
 
     @Test
@@ -126,6 +129,86 @@ class DisastersTest {
     }
 
     @Test
+    void addressOfADeadInstanceReturnsOnlyWhileTheServiceHasHalfOfItsEndpoints() {
+        east.nodes.forEach(node -> node.follow("web"));
+        loseQuorum();
+        events.run(20_000);
+        kill(Outcome.REFUSED, "e1", "e2");
+        expect(5_000, "e3");
+        east.dead.remove(east.hostPort("web", "e2"));
+        expect(3_000, "e2 e3");
+
+        events.run(10_000);
+        east.dead.clear();
+        expect(60_000, "e2 e3");
+        kill(Outcome.REFUSED, "e2");
+        expect(3_000, "e1 e3");
+    }
+
+    @Test
+    void deadInstanceDoesNotReturnWithTheQuorum() {
+        List<String> lists = east.sidecar().follow("web");
+        loseQuorum();
+        kill(Outcome.REFUSED, "e1");
+        events.run(30_000);
+        east.dead.clear();
+        east.nodes.forEach(node -> node.link.setCut(false));
+        events.run(10_000);
+        expire("e1");
+        expect(20_000, "e2 e3");
+        assertEquals(List.of("e1 e2 e3", "e2 e3"), lists);
+    }
+
+    @Test
+    void restoredRecordOfADeadInstanceGetsNoTraffic() {
+        List<String> lists = east.sidecar().follow("web");
+        Runnable backup = east.store.keys.backup();
+        expire("e1");
+        events.run(15_000);
+        east.store.restore(backup);
+        expect(9_000, "e2 e3");
+        assertEquals(
+                3, east.sidecar().table.snapshot().service("web").instances().size());
+        assertEquals(List.of("e1 e2 e3", "e2 e3"), lists);
+    }
+
+    @Test
+    void readerThatReturnsWaitsForTheOthersBeforeItEmptiesAList() {
+        east.store.keys.delete(RULES);
+        east.set("web", "e3", Status.DRAINING);
+        events.run(1_000);
+        List<String> lists = east.sidecar().follow("web");
+        loseQuorum();
+        events.run(10_000);
+        expire("e1", "e2");
+        events.run(15_000);
+        east.nodes.forEach(node -> node.link.setCut(false));
+        events.run(13_000);
+        east.set("web", "e1", Status.PASSING);
+        expect(20_000, "e1");
+        assertEquals(List.of("e1 e2", "e2", "e1? e2?", "e1 e2?", "e1"), lists);
+    }
+
+    @Test
+    void probesArePacedByTheUsersOfTheirService() {
+        east.sidecar().table.assumeFleetSize(5_000);
+        east.store.keys.put(
+                ServiceUsers.KEY,
+                ServiceUsers.of(5_000, Map.of("web", 10L, "login", 5_000L), 0).encode());
+        east.set("login", "l1", Status.PASSING);
+        List.of("web", "login").forEach(east.sidecar()::follow);
+        events.run(1_000);
+        loseQuorum();
+        events.run(20_000);
+        long before = east.sidecar().table.probes();
+        kill(Outcome.REFUSED, "e1");
+        expect(3_000, "e2 e3");
+        events.run(77_000);
+        long ofWeb = 4 * 80_000 / 2_500;
+        assertEquals(ofWeb + 1, east.sidecar().table.probes() - before, 4);
+    }
+
+    @Test
     void servicesStayInUseWhileAClientWatchesTheHealthOfAll() {
         EndpointTable table = east.sidecar().table;
         for (int i = 0; i < 8; i++) {
@@ -153,7 +236,7 @@ class DisastersTest {
         loseQuorum();
         events.run(60_000);
 
-        assertEquals(300, east.sidecar().table.doubts().unreachable());
+        assertEquals(300, east.sidecar().table.report().unreachable());
         assertEquals(1, lists.size());
     }
 

@@ -38,6 +38,7 @@ public final class SeedRun implements LongConsumer {
                 ? Files.createTempDirectory(MEMORY, "discovery")
                 : Files.createTempDirectory("discovery");
         try {
+            new Witnesses(seed, vertx).run();
             new Disasters(seed, vertx).run();
             return new Simulation(seed, vertx, directory).run();
         } finally {

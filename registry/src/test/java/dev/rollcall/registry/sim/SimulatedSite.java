@@ -7,7 +7,9 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Failover;
+import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.ServiceRules;
@@ -243,10 +245,15 @@ final class SimulatedSite {
 
     /** Returns the lease of the instance; 0 if the store refuses it. */
     long set(String service, String id, Status status, String... tags) {
+        return set(service, id, status, Failure.NONE, tags);
+    }
+
+    long set(String service, String id, Status status, Failure failure, String... tags) {
         Instance instance = Instance.builder(service, id, new AgentIdentity(name + "-" + id, 1))
                 .address(id + "." + service + "." + name, 80)
                 .status(status)
                 .tags(List.of(tags))
+                .details(InstanceDetails.NONE.withFailure(failure))
                 .build();
         KeyValue.Grant lease = store.keys.grant(1_000_000).result();
         if (lease == null) {

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,9 @@ final class SimulatedStore {
     final InMemoryKeyValue keys;
     /** They run after each change of the content. */
     final List<Runnable> observers = new ArrayList<>();
+
+    /** They get the notices about missing agents. */
+    final List<BiConsumer<List<String>, Boolean>> noticeListeners = new ArrayList<>();
 
     private final Events events;
     private final Map<Long, Long> ttlMs = new HashMap<>();
@@ -133,6 +137,13 @@ final class SimulatedStore {
         deadlinesMs.clear();
         observedRevision = -1;
         observe();
+    }
+
+    /** Tells the tables that the agent of these instances is missing, or has returned. */
+    void announce(List<String> instanceKeys, boolean missing) {
+        if (!down) {
+            noticeListeners.forEach(listener -> listener.accept(instanceKeys, missing));
+        }
     }
 
     void granted(long lease, long ttlSeconds) {

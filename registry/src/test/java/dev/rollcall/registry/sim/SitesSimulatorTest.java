@@ -16,6 +16,7 @@ import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -263,7 +264,7 @@ class SitesSimulatorTest {
         expect(20_000, "web@west", "w1");
         assertEquals(630, (double) east.sidecar().table.site("west").ageMs() / 1_000, 15);
         assertFalse(east.sidecar().table.isOutdated()
-                || east.sidecar().table.site("north").isOutdated());
+                || east.sidecar().table.site("north").freshness() != Freshness.CURRENT);
         expect(SimulatedSite.EXPIRY.toMillis() - 660_000, "web@west", "w1");
         expect(50_000, "web@west", "");
         assertEquals(Phase.EXPIRED, east.state("west").phase());

@@ -20,6 +20,7 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +67,10 @@ final class StoreLink {
             if (method.getName().equals("pacing")) {
                 return pacing;
             }
+            if (method.getName().equals("onMissingAgents")) {
+                passNoticesTo(arguments[0]);
+                return null;
+            }
             if (method.getName().equals("scan")) {
                 sendEmptyPages(arguments[2]);
             }
@@ -76,6 +81,15 @@ final class StoreLink {
                 return new LinkedWatch(method, arguments);
             }
             return call(method, arguments);
+        });
+    }
+
+    @SuppressWarnings("unchecked")
+    private void passNoticesTo(Object listener) {
+        store.noticeListeners.add((keys, missing) -> {
+            if (!cut) {
+                process.deliver(delayMs(), () -> ((BiConsumer<List<String>, Boolean>) listener).accept(keys, missing));
+            }
         });
     }
 

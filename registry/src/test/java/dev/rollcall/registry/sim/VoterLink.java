@@ -84,6 +84,7 @@ final class VoterLink implements CatchUp.Store {
                 onConfirmed = (LongConsumer) arguments[0];
                 yield null;
             }
+            case "onMissingAgents" -> null;
             case "scan" -> scan((String) arguments[0], (Consumer<List<Pair>>) arguments[2]);
             case "watch", "watchLease" -> new BusyWatch(method, arguments);
             default -> call(method, arguments);

@@ -30,6 +30,9 @@ final class Lease {
     /** Tick by which the queue of timers is ordered; never after the deadline. */
     long queuedAt;
 
+    /** Ticks between its last two renewals. */
+    int renewalTicks;
+
     boolean expiring;
 
     /** Whether the lease is of an earlier term, and has not been renewed in this one. */

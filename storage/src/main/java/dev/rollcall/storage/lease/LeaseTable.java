@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,6 +90,16 @@ public final class LeaseTable {
     public @Nullable NavigableSet<byte[]> keys(long id) {
         Lease lease = leases.get(id);
         return lease == null ? null : Collections.unmodifiableNavigableSet(lease.keys.asSet());
+    }
+
+    /** The keys of a lease that are records of instances. */
+    public Stream<byte[]> instanceKeys(long id) {
+        Lease lease = leases.get(id);
+        return lease == null ? Stream.empty() : lease.keys.asSet().stream().filter(LeaseTable::isInstance);
+    }
+
+    private static boolean isInstance(byte[] key) {
+        return Arrays.equals(key, 0, Math.min(key.length, INSTANCES.length), INSTANCES, 0, INSTANCES.length);
     }
 
     /** Number of leases that have an instance of a service. */
@@ -181,7 +192,7 @@ public final class LeaseTable {
     private void count(Lease lease, byte[] key, int change) {
         bytes.addAndGet((long) change * KEY_BYTES);
         lease.keyCount += change;
-        if (Arrays.equals(key, 0, Math.min(key.length, INSTANCES.length), INSTANCES, 0, INSTANCES.length)) {
+        if (isInstance(key)) {
             int before = Integer.signum(lease.instanceCount);
             lease.instanceCount += change;
             withInstances.addAndGet(Integer.signum(lease.instanceCount) - before);

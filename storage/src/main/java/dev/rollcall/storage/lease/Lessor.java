@@ -1,12 +1,14 @@
 package dev.rollcall.storage.lease;
 
 import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.common.crowd.MissingAgents;
 import dev.rollcall.common.crowd.ReturningAgents;
 import dev.rollcall.storage.row.LeaseRow;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A renewal only moves the deadline. The timer is moved in the queue when its old position is due, so a renewal
  * costs one map lookup.
+ *
+ * <p>A timer is also due when a renewal is overdue. A lease with instances then joins the {@link MissingAgents}.
  *
  * <p>A new leader starts {@value #TIMERS_PER_TICK} timers in each tick, and that of a lease as soon as it is asked for. All count from
  * the election. Nothing expires until all are started.
@@ -69,6 +73,7 @@ public final class Lessor {
     private List<Lease> inFlight = List.of();
     private long now;
     private ReturningAgents agents = new ReturningAgents(0, Crowd.NONE);
+    private MissingAgents missing = new MissingAgents();
     private long term;
     /** Keys that may expire now; negative after a lease with more keys than allowed. */
     private int allowance;
@@ -122,12 +127,26 @@ public final class Lessor {
         firstUntimed = null;
         slots.clear();
         queue.clear();
+        missing = new MissingAgents();
         inFlight = List.of();
     }
 
     /** Notes that agents wait for a voter, which delays the expiry of instances; see {@link ReturningAgents}. */
     public void agentsWaiting() {
         agents.waiting(now * TICK_MS);
+    }
+
+    /** Notes that the holder of a lease has lost its connection to a member. */
+    public void disconnected(long leaseId) {
+        Lease lease = timed(leaseId);
+        if (lease != null && lease.instanceCount > 0) {
+            missing.add(leaseId, now * TICK_MS);
+        }
+    }
+
+    /** See {@link MissingAgents#takeNotices}. */
+    public Map<Long, Boolean> takeNotices() {
+        return missing.takeNotices(now * TICK_MS);
     }
 
     public boolean leading() {
@@ -155,6 +174,8 @@ public final class Lessor {
         if (lease.expiring) {
             return EXPIRING;
         }
+        lease.renewalTicks = (int) Math.max(0, Math.min(now - renewedAt(lease), Integer.MAX_VALUE));
+        missing.renewed(leaseId);
         lease.deadline = Math.max(lease.deadline, deadline(now, lease.ttlSeconds));
         if (lease.inherited && lease.instanceCount > 0) {
             agents.returned(now * TICK_MS, lease.ttlSeconds * 1_000);
@@ -222,10 +243,33 @@ public final class Lessor {
                 return first;
             }
             queue.remove(first);
-            first.queuedAt = first.deadline;
+            first.queuedAt = Math.min(first.deadline, reviewHolder(first));
             queue.add(first);
         }
         return null;
+    }
+
+    /** Adds a lease to the missing agents if its renewal is overdue, and returns when to look again. */
+    private long reviewHolder(Lease lease) {
+        long overdueAt = overdueAt(lease);
+        if (now < overdueAt || lease.instanceCount == 0) {
+            return now < overdueAt ? overdueAt : lease.deadline;
+        }
+        long patienceMs = (overdueAt - renewedAt(lease)) * TICK_MS;
+        Crowd crowd = new Crowd(table.countWithInstances());
+        boolean added = agents.earliestExpiryMs(now * TICK_MS, patienceMs, crowd) <= now * TICK_MS
+                && missing.add(lease.id, now * TICK_MS);
+        return now + (added ? patienceMs : MissingAgents.RETRY_MS) / TICK_MS;
+    }
+
+    /** A lease that this leader has extended counts as renewed accordingly. */
+    private static long renewedAt(Lease lease) {
+        return lease.deadline - deadline(0, lease.ttlSeconds);
+    }
+
+    private static long overdueAt(Lease lease) {
+        return renewedAt(lease)
+                + MissingAgents.overdueAfterMs(lease.ttlSeconds * 1_000, lease.renewalTicks * TICK_MS) / TICK_MS;
     }
 
     /**
@@ -253,6 +297,7 @@ public final class Lessor {
         Lease removed = timed(leaseId);
         if (removed != null) {
             queue.remove(removed);
+            missing.ended(leaseId);
         }
     }
 
@@ -261,7 +306,7 @@ public final class Lessor {
         lease.expiring = false;
         lease.inherited = false;
         lease.deadline = deadline;
-        lease.queuedAt = deadline;
+        lease.queuedAt = Math.min(deadline, Math.max(now + 1, overdueAt(lease)));
         queue.add(lease);
     }
 

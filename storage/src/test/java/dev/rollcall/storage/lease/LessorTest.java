@@ -8,6 +8,7 @@ import dev.rollcall.storage.row.LeaseRow;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -109,6 +110,70 @@ class LessorTest {
         }
         lessor.agentsWaiting();
         assertEquals(250, ticks(SECOND).size());
+    }
+
+    @Test
+    void agentIsMissingFromAnOverdueRenewalUntilItsNextOne() {
+        agents(1);
+        grant(2, 10);
+        lessor.becomeLeader(5);
+        ticks(3 * SECOND + SECOND / 2);
+        lessor.renew(1);
+        ticks(4 * SECOND);
+        assertEquals(Map.of(), lessor.takeNotices(), "a lease without instances has no agent");
+        ticks(SECOND / 5);
+        assertEquals(Map.of(1L, true), lessor.takeNotices());
+        assertEquals(Map.of(), lessor.takeNotices());
+        ticks(4 * SECOND);
+        assertEquals(Map.of(1L, true), lessor.takeNotices(), "repeated before it ends");
+        lessor.renew(1);
+        assertEquals(Map.of(1L, false), lessor.takeNotices());
+    }
+
+    @Test
+    void closedConnectionMakesAnAgentMissingAndLeavesItsLease() {
+        agents(1);
+        lessor.becomeLeader(5);
+        lessor.disconnected(1);
+        lessor.disconnected(77);
+        assertEquals(Map.of(1L, true), lessor.takeNotices());
+        assertEquals(List.of(), ticks(10 * SECOND));
+        assertEquals(List.of(1L), ticks(1));
+    }
+
+    @Test
+    void programThatRenewsRarelyIsMissingOnlyOnce() {
+        agents(1);
+        lessor.becomeLeader(5);
+        ticks(8 * SECOND);
+        lessor.renew(1);
+        lessor.takeNotices();
+        for (int i = 0; i < 5; i++) {
+            ticks(8 * SECOND);
+            lessor.renew(1);
+            assertEquals(Map.of(), lessor.takeNotices());
+        }
+    }
+
+    @Test
+    void hundredsOfMissingAgentsCauseFewNotices() {
+        lessor.becomeLeader(5);
+        agents(500);
+        LongStream.rangeClosed(1, 500).forEach(lessor::disconnected);
+        assertEquals(32, lessor.takeNotices().size());
+        ticks(9 * SECOND);
+        assertEquals(32 + 4 * 8, lessor.takeNotices().size(), 4);
+    }
+
+    @Test
+    void noRenewalIsOverdueWhileAgentsWaitForTheVoters() {
+        lessor.becomeLeader(5);
+        agents(500);
+        for (int second = 0; second < 9; second++) {
+            lessor.agentsWaiting();
+            ticks(SECOND);
+        }
+        assertEquals(Map.of(), lessor.takeNotices());
     }
 
     private void agents(int count) {

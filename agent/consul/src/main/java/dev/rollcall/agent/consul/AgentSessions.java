@@ -11,6 +11,7 @@ import dev.rollcall.common.store.LeaseKeeper;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
+import dev.rollcall.registry.table.records.Freshness;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
@@ -123,7 +124,7 @@ public final class AgentSessions {
     }
 
     private Future<SessionChecks.State> checks(Session session) {
-        if (lookup.isStale()) {
+        if (lookup.freshness().isAtBest(Freshness.STALE)) {
             return Future.failedFuture(
                     new RefusedOperation(Kind.BUSY, "this agent has not loaded the health checks yet: try again"));
         }

@@ -15,6 +15,7 @@ import dev.rollcall.common.store.KeySource;
 import dev.rollcall.common.store.Pacing;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -24,6 +25,7 @@ import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -118,6 +120,11 @@ public final class EtcdKeyValue implements KeyValue {
     @Override
     public void onConfirmed(LongConsumer listener) {
         client.onMemberCurrent(listener);
+    }
+
+    @Override
+    public void onMissingAgents(BiConsumer<List<String>, Boolean> listener) {
+        client.onMissingAgents(listener);
     }
 
     /** etcd returns a TTL of -1 for an unknown lease. */

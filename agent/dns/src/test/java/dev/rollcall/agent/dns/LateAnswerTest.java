@@ -15,6 +15,7 @@ import dev.rollcall.registry.table.EndpointListener;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
+import dev.rollcall.registry.table.records.Freshness;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
@@ -140,13 +141,8 @@ class LateAnswerTest {
         }
 
         @Override
-        public boolean isOutdated() {
-            return false;
-        }
-
-        @Override
-        public boolean isStale() {
-            return false;
+        public Freshness freshness() {
+            return Freshness.CURRENT;
         }
 
         @Override

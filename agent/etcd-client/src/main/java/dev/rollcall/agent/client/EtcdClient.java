@@ -29,6 +29,7 @@ import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
 import dev.rollcall.storage.api.WatchCreateRequest;
+import dev.rollcall.storage.api.WatchResponse;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -41,6 +42,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -61,6 +63,7 @@ public final class EtcdClient implements Backend {
     private final SharedKeepAlive keepAlive;
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
     private SharedWatchStream watchStream;
+    private volatile @Nullable BiConsumer<List<String>, Boolean> onMissingAgents;
 
     /**
      * All pairs with a prefix.
@@ -98,7 +101,7 @@ public final class EtcdClient implements Backend {
         this.context = vertx.getOrCreateContext();
         this.backend = backend;
         this.connections = connections;
-        this.watchStream = new SharedWatchStream(backend);
+        this.watchStream = new SharedWatchStream(backend, this::noticeReceived);
         this.keepAlive = new SharedKeepAlive(vertx, backend, renewalTimeoutMs, new Random());
     }
 
@@ -247,9 +250,12 @@ public final class EtcdClient implements Backend {
 
     KeySource.Watch watchOnce(WatchCreateRequest.Builder keys, long fromRevision, WatchListener listener) {
         ClientWatchStream watch = new ClientWatchStream(listener, fromRevision);
+        if (onMissingAgents != null) {
+            keys.mergeUnknownFields(PrivateField.AGENT_MISSING.with(1));
+        }
         context.runOnContext(v -> {
             if (watchStream.isEnded()) {
-                watchStream = new SharedWatchStream(backend);
+                watchStream = new SharedWatchStream(backend, this::noticeReceived);
             }
             watch.begin(() -> watchStream.add(watch), keys);
         });
@@ -268,6 +274,21 @@ public final class EtcdClient implements Backend {
                 () -> backend.open(EtcdMethod.WATCH, withLeader, watch),
                 ClientWatchStream.request(PrivateField.ADMISSION, 1)));
         return handleOf(watch);
+    }
+
+    /** Makes later watches ask for {@link PrivateField#AGENT_MISSING}. The listener gets keys, and whether their agent is missing. */
+    @API(status = API.Status.INTERNAL)
+    public void onMissingAgents(BiConsumer<List<String>, Boolean> listener) {
+        onMissingAgents = listener;
+    }
+
+    private void noticeReceived(WatchResponse response) {
+        BiConsumer<List<String>, Boolean> listener = onMissingAgents;
+        boolean missing = PrivateField.AGENT_MISSING.isIn(response);
+        String keys = (missing ? PrivateField.AGENT_MISSING : PrivateField.AGENT_RETURNED).textOf(response);
+        if (listener != null && !keys.isEmpty()) {
+            listener.accept(keys.lines().toList(), missing);
+        }
     }
 
     private KeySource.Watch handleOf(ClientWatchStream watch) {

@@ -18,6 +18,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,7 @@ final class SharedWatchStream implements StreamSink {
     private static final long NO_ID = -1;
 
     private final Backend backend;
+    private final Consumer<WatchResponse> onNotice;
     private final Set<Slot> slots = new LinkedHashSet<>();
     /** The server responds to requests in order, and a refusal has no watch id. */
     private final Deque<Slot> creating = new ArrayDeque<>();
@@ -39,7 +41,9 @@ final class SharedWatchStream implements StreamSink {
     private @Nullable StreamCall stream;
     private boolean ended;
 
-    SharedWatchStream(Backend backend) {
+    /** @param onNotice gets the responses that belong to no watch */
+    SharedWatchStream(Backend backend, Consumer<WatchResponse> onNotice) {
+        this.onNotice = onNotice;
         this.backend = backend;
     }
 
@@ -97,6 +101,7 @@ final class SharedWatchStream implements StreamSink {
     private void receive(WatchResponse response) {
         Slot slot = response.getCreated() ? creating.poll() : created.get(response.getWatchId());
         if (slot == null) {
+            onNotice.accept(response);
             return;
         }
         if (response.getCanceled()) {

@@ -16,6 +16,7 @@ import dev.rollcall.registry.table.OnDemand;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.registry.table.Targets;
+import dev.rollcall.registry.table.records.Freshness;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.vertx.core.Future;
@@ -99,7 +100,7 @@ final class Outbound {
         if (target.isEmpty()) {
             return write(followed, List.of());
         }
-        if (!table.ready().succeeded() || table.isOutdated()) {
+        if (!table.ready().succeeded() || table.freshness() != Freshness.CURRENT) {
             return Future.failedFuture(new ReconcileQueue.Outdated());
         }
         List<Target> ordered = options.hasUser() ? Targets.ownersFirst(target, table.directory()) : target;

@@ -169,6 +169,11 @@ public final class Member {
         this.proposals =
                 new Proposals(runtime, self, timeoutMs, heap.commandBytes(), consensus, peers, info, responseMemory);
         this.leaseRouter = new LeaseRouter(runtime, timeoutMs, consensus, peers, reads, leases);
+        leases.onNotices(notices -> leaseRouter.announce(
+                notices,
+                table.peerUrls().keySet().stream()
+                        .filter(member -> member != self)
+                        .toList()));
         this.leadershipTransfer = new LeadershipTransfer(runtime, self, timeoutMs, consensus, state.members());
         this.autopilot = new Autopilot(vertx, config, consensus::status, state, proposals::changeMembers);
         this.publisher = new MemberPublisher(vertx, address, peers, reads, proposals);

@@ -12,6 +12,7 @@ import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.Targets;
+import dev.rollcall.registry.table.records.Freshness;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -118,7 +119,7 @@ public final class XdsService implements CallHandler {
     }
 
     boolean isOutdated() {
-        return lookup.isOutdated();
+        return lookup.freshness() != Freshness.CURRENT;
     }
 
     /** @throws RefusedException if the subscriptions would exceed their memory */

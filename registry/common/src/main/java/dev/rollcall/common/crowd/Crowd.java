@@ -42,6 +42,16 @@ public record Crowd(long agents) {
         return 16 * agents;
     }
 
+    /** Returns the time over which the users of an endpoint distribute their first probe after its agent has gone missing. */
+    public long firstProbeMs() {
+        return 2 * agents;
+    }
+
+    /** Returns the time in which the agents that are still running return and register after an outage. */
+    public long returnMs() {
+        return 10_000 + maxReconnectMs() + jitterMs();
+    }
+
     /** Returns the first back-off after a failed connection. Faster attempts of thousands would slow down a voter that starts. */
     public long reconnectMs() {
         return Math.max(100, Math.min(5_000, agents));

@@ -5,6 +5,7 @@ import dev.rollcall.common.store.Pacing;
 import dev.rollcall.net.GrpcStatus;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.apiguardian.api.API;
@@ -268,6 +269,13 @@ public interface KeyValue {
      * @param listener receives the milliseconds since the call began
      */
     default void onConfirmed(LongConsumer listener) {}
+
+    /**
+     * Sets the listener of the store's notices about agents. It gets keys of instances that this client watches, and whether their agent is
+     * missing or has returned. Call it before the first watch. A store without such notices never calls it.
+     */
+    @API(status = API.Status.INTERNAL)
+    default void onMissingAgents(BiConsumer<List<String>, Boolean> listener) {}
 
     private <T> Future<T> unimplemented(String method) {
         return Future.failedFuture(new KeyValueException(

@@ -2,17 +2,29 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.table.corrections.LossConfirmation;
+import dev.rollcall.registry.table.corrections.MassLossProtection;
+import dev.rollcall.registry.table.corrections.Prober;
+import dev.rollcall.registry.table.corrections.SuspectKeeper;
+import dev.rollcall.registry.table.records.ClientUses;
+import dev.rollcall.registry.table.records.Following;
+import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.table.records.NotLoadedException;
+import dev.rollcall.registry.table.records.OmissionWatch;
+import dev.rollcall.registry.table.records.StoredLists;
+import dev.rollcall.registry.table.records.TableScope;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -31,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * it. A table {@link #onDemand} can hold the services in use instead.
  *
  * <p>Invariant: a snapshot is the complete content of the store at its revision, with what this agent knows beyond it:
- * suspects (see {@link #withProtection}) and {@link Doubts}. A lost watch never empties the table: it keeps the last known content, and {@link
+ * suspects (see {@link #withProtection}) and the results of its probes and checks. A lost watch never empties the table: it keeps the last known content, and {@link
  * #ageMs} returns its age. A table that has reached its limit in bytes says what it lacks: {@link
  * TableSnapshot#isIncomplete}.
  *
@@ -45,22 +57,26 @@ public final class EndpointTable implements Lookup {
     /** Limit of the lookups that wait for the first list of their service. */
     static final int MAX_FIRST_LOOKUPS = 1_000;
 
-    final HeldServices.Table parts;
-    private final EventLoopExecutor loop;
-    private final KeyValue store;
+    private static final long CONFIRM_TIMEOUT_MS = 5_000;
+
+    final EventLoopExecutor loop;
+    final KeyValue store;
+    final TableModel model;
+    final Following.Readers readers = new Readers();
     private final MassLossProtection protection;
-    private final TableModel model;
+    private final StoredLists lists;
     private final UpdateNotifier topics;
     private final ClientUses uses;
     private final OmissionWatch omissions;
     private final SuspectKeeper suspects;
+    private final FailingServices failing = new FailingServices();
     private final AtomicInteger firstLookups = new AtomicInteger();
     /** How many more lookups may wait for {@link #ready}. */
     private final AtomicInteger startLookups = new AtomicInteger(MAX_FIRST_LOOKUPS);
 
     private final Promise<Void> ready = Promise.promise();
     private final List<Waiter> waiters = new ArrayList<>();
-    final DoubtReview review;
+    final TableReview review;
     private final Sites sites;
     private @Nullable Consumer<Set<String>> onChange;
     private volatile TableScope scope;
@@ -96,7 +112,9 @@ public final class EndpointTable implements Lookup {
             Protection mode, EventLoopExecutor loop, KeyValue store, Function<EventLoopExecutor, Probes> newProbes) {
         EndpointTable table =
                 new EndpointTable(loop, store, mode == Protection.OFF ? null : newProbes, Prober.INTERVAL_MS);
-        table.protection.always = mode == Protection.ALWAYS;
+        if (mode == Protection.ALWAYS) {
+            table.protection.protectAlways();
+        }
         return table;
     }
 
@@ -115,12 +133,11 @@ public final class EndpointTable implements Lookup {
         this.model = new TableModel(protection, loop::monotonicMs);
         this.topics = new UpdateNotifier(loop, this::heldView);
         this.uses = new ClientUses(loop::monotonicMs);
-        this.parts = new HeldServices.Table(loop, store, model, protection, new Events());
-        this.review = new DoubtReview(this, newProbes, probeIntervalMs);
-        this.scope = new TableScope(parts, topics, uses, null);
-        this.omissions = new OmissionWatch(loop, model, () -> scope.relist());
-        model.onApplied(new DeliberateDeletions(parts)::applied);
-        this.suspects = new SuspectKeeper(this);
+        this.lists = model.lists;
+        this.review = new TableReview(this, protection, newProbes, probeIntervalMs);
+        this.scope = new TableScope(new Following(loop, store, lists, readers), uses, null);
+        this.omissions = new OmissionWatch(loop, lists, () -> scope.relist());
+        this.suspects = new SuspectKeeper(loop, store, model.corrections, this::suspectsChanged, review::runSoon);
         this.sites = new Sites(this, topics);
     }
 
@@ -144,7 +161,7 @@ public final class EndpointTable implements Lookup {
     @Override
     @API(status = API.Status.INTERNAL)
     public SiteDirectory directory() {
-        return model.directory();
+        return lists.directory();
     }
 
     /**
@@ -156,17 +173,16 @@ public final class EndpointTable implements Lookup {
     @API(status = API.Status.INTERNAL)
     public void ofSite(String site, BiFunction<String, Instance, Instance> adapter, Consumer<Set<String>> listener) {
         sites.close();
-        protection.site = site;
-        model.records.title = "site " + site;
-        model.records.adapter = adapter;
+        protection.ofSite(site);
+        lists.reader().ofSite(site, adapter);
         onChange = listener;
     }
 
     /** Changes the limit of a running table, on its loop. */
     @API(status = API.Status.INTERNAL)
     public void resize(long maxBytes) {
-        boolean shrinks = maxBytes < model.maxBytes();
-        model.setMaxBytes(maxBytes);
+        boolean shrinks = maxBytes < lists.maxBytes();
+        lists.setMaxBytes(maxBytes);
         if (shrinks && heapBytes() > maxBytes) {
             scope.relist();
         }
@@ -185,7 +201,7 @@ public final class EndpointTable implements Lookup {
      * @return this table
      */
     public EndpointTable onDemand(OnDemand options) {
-        scope = new TableScope(parts, topics, uses, options);
+        scope = new TableScope(new Following(loop, store, lists, readers), uses, options);
         return this;
     }
 
@@ -196,13 +212,13 @@ public final class EndpointTable implements Lookup {
      * @return this table
      */
     public EndpointTable withMaxBytes(long maxBytes) {
-        model.setMaxBytes(maxBytes);
+        lists.setMaxBytes(maxBytes);
         return this;
     }
 
     /** Returns the limit of {@link #withMaxBytes}. */
     public long maxBytes() {
-        return model.maxBytes();
+        return lists.maxBytes();
     }
 
     /** Returns an estimate of the memory of all instances. */
@@ -212,12 +228,15 @@ public final class EndpointTable implements Lookup {
 
     /** Returns how often a record was ignored, because it is invalid or exceeds the limits of a registration. */
     public long ignoredRecords() {
-        return model.records.ignored();
+        return lists.reader().ignored();
     }
 
     /** Starts to list and watch, with retries until {@link #close}. */
     public void start() {
-        loop.run(scope::start);
+        loop.run(() -> {
+            review.start();
+            scope.start();
+        });
     }
 
     /** Closes the watch; the last snapshot stays readable. */
@@ -246,13 +265,7 @@ public final class EndpointTable implements Lookup {
                 .recover(timeout -> Lookup.super.awaitStart());
     }
 
-    /** Whether the table serves {@link SavedLists} that the store has not replaced yet. Thread-safe. */
-    @API(status = API.Status.INTERNAL)
-    public boolean isFromDisk() {
-        return scope.isFromDisk();
-    }
-
-    /** Whether it {@link #isFromDisk}, and has all services that existed when the lists were saved. Thread-safe. */
+    /** Whether it serves {@link SavedLists}, and has all services that existed when the lists were saved. Thread-safe. */
     @API(status = API.Status.INTERNAL)
     public boolean hasAllFromDisk() {
         return scope.hasAllFromDisk();
@@ -333,8 +346,8 @@ public final class EndpointTable implements Lookup {
      */
     @API(status = API.Status.INTERNAL)
     public Future<Version> versionOfAll() {
-        return loop.call(() ->
-                scope.indexOfAll().map(index -> new Version(snapshot().version().generation(), index, index)));
+        return loop.call(() -> scope.indexOfAll(() -> snapshot().index())
+                .map(index -> new Version(snapshot().version().generation(), index, index)));
     }
 
     /**
@@ -344,7 +357,7 @@ public final class EndpointTable implements Lookup {
      */
     @API(status = API.Status.INTERNAL)
     public InstancePages pages(Predicate<String> candidates) {
-        return new InstancePages(loop.onCallersLoop(), store, candidates, model.records);
+        return new InstancePages(loop.onCallersLoop(), store, candidates, lists.reader());
     }
 
     /** See {@link TableSnapshot#holdsAll}. Thread-safe. */
@@ -372,7 +385,8 @@ public final class EndpointTable implements Lookup {
     /** Whether the table is nearly full, and a larger service would give way to this one. Thread-safe. */
     @API(status = API.Status.INTERNAL)
     public boolean makesRoomFor(String service) {
-        return model.makesRoomFor(service);
+        BudgetShares.Largest other = model.usage().givingWay();
+        return other != null && !other.includes(service);
     }
 
     /** Returns the memory of the {@link #ordinaryInstances}. Thread-safe. */
@@ -393,7 +407,7 @@ public final class EndpointTable implements Lookup {
     /** Returns the milliseconds since the table was last known to be current. */
     @Override
     public long ageMs() {
-        return scope.currency().ageMs(loop.nanoTime());
+        return scope.age().ageMs(loop.nanoTime());
     }
 
     /** Returns the error of the last query to the store, which runs every few seconds; null if it succeeded. */
@@ -404,22 +418,26 @@ public final class EndpointTable implements Lookup {
 
     /** Returns the exception of {@link #storeFailure}. */
     public @Nullable Throwable storeError() {
-        return scope.currency().failure();
+        return scope.age().failure();
+    }
+
+    @Override
+    @API(status = API.Status.INTERNAL)
+    public Freshness freshness() {
+        return scope.freshness();
     }
 
     /**
      * Whether the table was loaded from one member without a quorum and may lack recent changes. Once a quorum has
      * confirmed the table, it is never stale again; {@link #ageMs} then grows instead.
      */
-    @Override
     public boolean isStale() {
-        return !scope.currency().isConfirmed();
+        return freshness().isAtBest(Freshness.STALE);
     }
 
     /** Whether the table may lack recent changes: it {@link #isStale}, or the store does not respond. */
-    @Override
     public boolean isOutdated() {
-        return scope.currency().isOutdated(loop.nanoTime());
+        return freshness() != Freshness.CURRENT;
     }
 
     /**
@@ -514,7 +532,22 @@ public final class EndpointTable implements Lookup {
      * @param user for the history; empty for none
      */
     public Future<Integer> confirmLosses(String service, String user, KeyValue writer) {
-        return suspects.confirm(service, user, writer);
+        return loop.call(() -> {
+            ServiceView view = snapshot().service(service);
+            Future<Boolean> known = view.instances().isEmpty()
+                    ? LossConfirmation.isKnown(loop, store, service)
+                    : Future.succeededFuture(true);
+            return known.compose(exists ->
+                            exists ? LossConfirmation.write(loop, writer, service, user) : Future.succeededFuture(0L))
+                    .compose(revision -> {
+                        if (holdsAll()) {
+                            return awaitRevision(revision, CONFIRM_TIMEOUT_MS);
+                        }
+                        suspects.confirmed(service);
+                        return Future.succeededFuture();
+                    })
+                    .map(view.suspects());
+        });
     }
 
     /**
@@ -545,9 +578,9 @@ public final class EndpointTable implements Lookup {
     @API(status = API.Status.INTERNAL)
     public void overrule(Instance latest, boolean written) {
         loop.run(() -> {
-            if (model.doubts.overrule(latest, written)) {
+            if (model.corrections.unconfirmed().overrule(latest, written)) {
                 // A table has its lists before it is ready, while it waits for those of other sites.
-                applyDoubts(Set.of(latest.service()));
+                refresh(Set.of(latest.service()));
                 if (ready().succeeded()) {
                     review.runSoon();
                 }
@@ -556,8 +589,14 @@ public final class EndpointTable implements Lookup {
     }
 
     @API(status = API.Status.INTERNAL)
-    public DoubtReport doubts() {
+    public TableReport report() {
         return review.report;
+    }
+
+    /** Returns how many failing instances get traffic under a rule. Thread-safe. */
+    @API(status = API.Status.INTERNAL)
+    public long keptInstances() {
+        return snapshot().views().stream().mapToLong(ServiceView::kept).sum();
     }
 
     /** Returns how many probes of unconfirmed endpoints this table has begun. Thread-safe. */
@@ -568,7 +607,7 @@ public final class EndpointTable implements Lookup {
     /** Returns an estimate of the number of agents, which paces the probes. Thread-safe. */
     @API(status = API.Status.INTERNAL)
     public long fleetSize() {
-        return Math.max(assumedFleetSize, parts.crowd().agents());
+        return Math.max(assumedFleetSize, store.pacing().crowd().agents());
     }
 
     /** Sets the {@link #fleetSize} for as long as the store does not tell it. Thread-safe. */
@@ -580,13 +619,7 @@ public final class EndpointTable implements Lookup {
     /** Ends the probes of unconfirmed endpoints for good, in a benchmark that runs thousands of agents on one host. */
     @API(status = API.Status.INTERNAL)
     public void stopProbing() {
-        parts.loop().run(review::close);
-    }
-
-    /** Whether the store has not confirmed this table for longer than an election takes. Thread-safe. */
-    @API(status = API.Status.INTERNAL)
-    public boolean isUnconfirmed() {
-        return isStale() || ageMs() > Currency.OUTDATED_AFTER_MS;
+        loop.run(review::close);
     }
 
     /** Whether there is a health watch, and this table has all services that it keeps in {@link #uses}. Thread-safe. */
@@ -596,21 +629,26 @@ public final class EndpointTable implements Lookup {
         return !watched.isEmpty() && watched.stream().allMatch(this::holds);
     }
 
+    boolean hasProbes() {
+        return protection.isEnabled();
+    }
+
     boolean isOfAnotherSite() {
         return onChange != null;
     }
 
     /** Returns the services that have subscribers or a health watch, or that clients have looked up in the last minute. */
     Stream<String> used() {
-        return Stream.concat(topics.names().stream(), uses.since(loop.monotonicMs() - LossTracker.LOOKUP_MEMORY_MS));
+        return Stream.concat(topics.names().stream(), uses.since(loop.monotonicMs() - TableModel.LOOKUP_MEMORY_MS));
     }
 
-    void applyDoubts(Doubt.Reason reason, Doubts.Reaches reaches) {
-        applyDoubts(model.doubts.update(reason, reaches));
+    void suspectsChanged() {
+        publish(model.applyProtection(), false);
     }
 
-    private void applyDoubts(Set<String> services) {
-        Set<String> changed = model.applyDoubts(services);
+    /** Ranks services again whose corrections have changed. */
+    void refresh(Set<String> services) {
+        Set<String> changed = model.refresh(services, new HashSet<>());
         if (!changed.isEmpty()) {
             publish(changed, false);
         }
@@ -620,23 +658,53 @@ public final class EndpointTable implements Lookup {
         scope.published();
         if (onChange != null) {
             onChange.accept(services);
+        } else {
+            services.forEach(service -> failing.changed(snapshot().view(service), loop.monotonicMs()));
         }
         if (!ready.future().succeeded()) {
             return;
         }
-        if ((snapshot().holdsAll() || isUnconfirmed()) && (reset || !services.isEmpty())) {
+        if ((snapshot().holdsAll() || freshness().isAtBest(Freshness.OLD)) && (reset || !services.isEmpty())) {
             topics.changedAny();
         }
         sites.loadCopies(services);
         topics.changed(services, reset);
     }
 
-    private final class Events implements HeldServices.Events {
+    private final class Readers implements Following.Readers {
+        @Override
+        public Set<String> subscribed() {
+            return topics.names();
+        }
+
+        @Override
+        public boolean hasSubscribers(String service) {
+            return topics.hasSubscribers(service);
+        }
+
+        @Override
+        public boolean exists(String service) {
+            return snapshot().view(service).exists();
+        }
+
+        @Override
+        public void changedAny() {
+            topics.changedAny();
+        }
+
+        @Override
+        public void absent(String service) {
+            topics.absent(snapshot().view(service));
+        }
+
         @Override
         public void changed(Set<String> services, boolean reset) {
             sites.review();
             publish(services, reset);
             suspects.follow();
+            if (model.corrections.takeReappeared()) {
+                review.runSoon();
+            }
             omissions.changed();
             waiters.removeIf(waiter ->
                     waiter.condition().getAsBoolean() && waiter.reached().tryComplete());
@@ -655,11 +723,6 @@ public final class EndpointTable implements Lookup {
                     onChange.accept(snapshot().names());
                 }
             });
-        }
-
-        @Override
-        public void protectionChanged() {
-            publish(model.applyProtection(), false);
         }
     }
 

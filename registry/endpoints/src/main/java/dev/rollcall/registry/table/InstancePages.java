@@ -6,6 +6,10 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.table.corrections.CorrectedList;
+import dev.rollcall.registry.table.records.NotLoadedException;
+import dev.rollcall.registry.table.records.RecordReader;
+import dev.rollcall.registry.table.records.TableScope;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,9 +25,6 @@ import org.apiguardian.api.API;
  */
 @API(status = API.Status.INTERNAL)
 public final class InstancePages {
-    /** The first key after all instances: '0' follows '/'. */
-    static final String END = InstanceRecord.INSTANCES.substring(0, InstanceRecord.INSTANCES.length() - 1) + "0";
-
     private static final int PAGE_KEYS = 1_000;
     private static final long CALL_TIMEOUT_MS = 10_000;
 
@@ -56,11 +57,11 @@ public final class InstancePages {
         return more;
     }
 
-    /** Fails with {@link Lookup.NotLoadedException}. */
+    /** Fails with {@link NotLoadedException}. */
     public Future<List<ServiceView>> next() {
-        KeyValue.Range rest = new KeyValue.Range(from, END, PAGE_KEYS, false, revision, false);
+        KeyValue.Range rest = new KeyValue.Range(from, RecordReader.END, PAGE_KEYS, false, revision, false);
         return loop.withTimeout(CALL_TIMEOUT_MS, store.range(rest))
-                .recover(cause -> Future.failedFuture(new Lookup.NotLoadedException("the services", cause)))
+                .recover(cause -> Future.failedFuture(new NotLoadedException("the services", cause)))
                 .map(page -> {
                     List<Pair> pairs = page.pairs();
                     revision = revision == 0 ? page.revision() : revision;
@@ -78,7 +79,7 @@ public final class InstancePages {
             if (ruled != null) {
                 ServiceRules read = ServiceRules.decode(pair.value());
                 lastRules = Map.of(ruled, read);
-                if (read.failover() != null && failovers.size() < HeldServices.MAX_SERVICES) {
+                if (read.failover() != null && failovers.size() < TableScope.MAX_SERVICES) {
                     failovers.put(ruled, ServiceRules.NONE.withFailover(read.failover(), ""));
                 }
                 rules.putAll(lastRules);
@@ -88,12 +89,12 @@ public final class InstancePages {
                     candidates.test(pair.value()) ? InstanceRecord.decodeOrNull(pair.key(), pair.value()) : null;
             if (instance != null) {
                 services.computeIfAbsent(instance.service(), name -> new ArrayList<>())
-                        .add(records.adapter.apply(pair.value(), instance));
+                        .add(records.adapt(pair.value(), instance));
             }
         }
         List<ServiceView> views = new ArrayList<>();
-        services.forEach((name, instances) ->
-                views.add(ServiceView.of(name, revision, instances, rules.getOrDefault(name, ServiceRules.NONE))));
+        services.forEach((name, instances) -> views.add(ServiceView.ranked(
+                name, revision, new CorrectedList(instances, rules.getOrDefault(name, ServiceRules.NONE)))));
         return List.copyOf(views);
     }
 }

@@ -3,7 +3,12 @@ package dev.rollcall.registry.table;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.table.records.SavedListsFile;
+import dev.rollcall.registry.table.records.SavedTime;
+import dev.rollcall.registry.table.records.ServiceUses;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.nio.file.Files;
@@ -41,6 +46,7 @@ final class ListSaver {
 
     private static final long UNUSED_MS = 3_600_000;
     private static final int MAX_FOLLOWED = 10_000;
+    private static final int MAX_UNREACHABLE = 500;
 
     private final EndpointTable table;
     private final EventLoopExecutor loop;
@@ -74,7 +80,7 @@ final class ListSaver {
 
     ListSaver(EndpointTable table, SavedListsFile file, SavedLists.Owner owner, String boot) {
         this.table = table;
-        this.loop = table.parts.loop();
+        this.loop = table.loop;
         this.file = file;
         this.owner = owner;
         this.boot = boot;
@@ -117,7 +123,7 @@ final class ListSaver {
         loop.after(REVIEW_MS, this::review);
         followed.advance(loop.monotonicMs());
         tables().values().forEach(one -> one.scope().neededNames().forEach(this::follow));
-        if (!table.isOutdated()) {
+        if (table.freshness() == Freshness.CURRENT) {
             followed.forgetBefore(loop.monotonicMs() - UNUSED_MS);
             holdCopies();
         }
@@ -170,7 +176,7 @@ final class ListSaver {
         if (isForbidden()) {
             return delete();
         }
-        if (!table.ready().succeeded() || table.isFromDisk()) {
+        if (!table.ready().succeeded() || table.freshness() == Freshness.SAVED) {
             return Future.succeededFuture();
         }
         SavedListsFile.Lists lists = lists();
@@ -229,8 +235,9 @@ final class ListSaver {
         long renewMs = written.result().bytes() <= SMALL_BYTES ? RENEW_SMALL_MS : RENEW_LARGE_MS;
         long laterMs = now.current().monotonicMs() - before.current().monotonicMs();
         long clockStepMs = now.current().wallMs() - before.current().wallMs() - laterMs;
-        return laterMs > (state == State.STOPPED || table.isOutdated() ? PRECISION_MS : renewMs)
+        return laterMs > (state == State.STOPPED || table.freshness() != Freshness.CURRENT ? PRECISION_MS : renewMs)
                 || Math.abs(clockStepMs) > PRECISION_MS
+                || !now.unreachable().equals(before.unreachable())
                 || now.inOutage() != before.inOutage()
                 || now.fleetSize() > 2 * before.fleetSize()
                 || !now.access().equals(before.access());
@@ -239,6 +246,14 @@ final class ListSaver {
     private SavedListsFile.Header header() {
         long ageMs =
                 tables().values().stream().mapToLong(EndpointTable::ageMs).max().orElseThrow();
+        List<String> unreachable = table.model
+                .corrections
+                .unconfirmed()
+                .unreachable()
+                .map(instance -> InstanceRecord.instanceKey(instance.service(), instance.id()))
+                .sorted()
+                .limit(MAX_UNREACHABLE)
+                .toList();
         SavedTime current = SavedTime.ago(ageMs, loop, boot);
         return new SavedListsFile.Header(
                 owner.name(),
@@ -246,7 +261,8 @@ final class ListSaver {
                 current,
                 table.snapshot().revision(),
                 table.fleetSize(),
-                table.isOutdated());
+                table.freshness() != Freshness.CURRENT,
+                unreachable);
     }
 
     /** Returns the local table, and those of other sites that have lists, by site. */
@@ -271,7 +287,7 @@ final class ListSaver {
             tables.forEach((site, ofSite) -> {
                 TableSnapshot snapshot = ofSite.snapshot();
                 if (snapshot.holds(name) && !snapshot.isIncomplete(name) && !hasOnlySuspects(local.view(name))) {
-                    List<Instance> instances = ofSite.parts.model().stored(name);
+                    List<Instance> instances = ofSite.model.lists.instances(name);
                     byService
                             .computeIfAbsent(name, first -> new ArrayList<>())
                             .add(new SavedListsFile.Stored(
@@ -289,6 +305,6 @@ final class ListSaver {
     private boolean hasOnlySuspects(ServiceView view) {
         return view.isProtected()
                 && view.failover().isEmpty()
-                && table.parts.model().stored(view.name()).stream().noneMatch(Instance::isEndpoint);
+                && table.model.lists.instances(view.name()).stream().noneMatch(Instance::isEndpoint);
     }
 }

@@ -2,6 +2,8 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.table.records.NotLoadedException;
 import io.vertx.core.Future;
 import java.util.Comparator;
 import org.apiguardian.api.API;
@@ -65,7 +67,7 @@ public interface Lookup {
         }
         return view.failsOverTo().stream()
                 .map(this::site)
-                .filter(other -> other.isOutdated() && other.ageMs() > ageMs())
+                .filter(other -> other.freshness() != Freshness.CURRENT && other.ageMs() > ageMs())
                 .max(Comparator.comparingLong(Lookup::ageMs))
                 .orElse(this);
     }
@@ -85,13 +87,10 @@ public interface Lookup {
     /** See {@link EndpointTable#ageMs}. */
     long ageMs();
 
-    /** See {@link EndpointTable#isOutdated}. */
-    boolean isOutdated();
+    /** Returns how current the lists are. */
+    Freshness freshness();
 
-    /** See {@link EndpointTable#isStale}. */
-    boolean isStale();
-
-    /** Completes when a quorum of the store has responded. {@link #isOutdated} notices its loss only after seconds. */
+    /** Completes when a quorum of the store has responded. {@link #freshness} notices its loss only after seconds. */
     Future<Void> confirm();
 
     /**
@@ -115,22 +114,6 @@ public interface Lookup {
         /** Whether the service has no endpoints here, but may have some in the store. */
         public boolean isLeftOut() {
             return incomplete && view.routed().endpoints().isEmpty();
-        }
-    }
-
-    /** A list is not in memory, and the store has not delivered it. */
-    final class NotLoadedException extends RuntimeException {
-        public NotLoadedException() {
-            super("this agent has not loaded the services yet: try again", null, false, false);
-        }
-
-        /** @param list what was to be read */
-        NotLoadedException(String list, Throwable cause) {
-            this(list, String.valueOf(cause.getMessage()));
-        }
-
-        NotLoadedException(String list, String reason) {
-            super("this agent cannot load " + list + " (" + reason + "): try again", null, false, false);
         }
     }
 }

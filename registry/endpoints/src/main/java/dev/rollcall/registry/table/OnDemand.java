@@ -1,5 +1,6 @@
 package dev.rollcall.registry.table;
 
+import dev.rollcall.registry.table.records.HoldOptions;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -17,7 +18,7 @@ public record OnDemand(
         BooleanSupplier allowed,
         boolean always,
         Set<String> pinned,
-        @Nullable Path savedNames) {
+        @Nullable Path savedNames) implements HoldOptions {
     public OnDemand {
         pinned = Set.copyOf(pinned);
     }

@@ -4,6 +4,11 @@ import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.table.corrections.UnconfirmedRecords;
+import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.table.records.ListAge;
+import dev.rollcall.registry.table.records.SavedListsFile;
+import dev.rollcall.registry.table.records.SavedTime;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
@@ -89,7 +94,7 @@ public final class SavedLists {
      */
     public SavedLists(EndpointTable table, Path path, Owner owner) {
         this.table = table;
-        this.loop = table.parts.loop();
+        this.loop = table.loop;
         this.file = new SavedListsFile(path, (int) Math.min(MAX_BYTES, table.maxBytes() / 2));
         this.owner = owner;
         this.saver = new ListSaver(table, file, owner, boot);
@@ -147,7 +152,7 @@ public final class SavedLists {
         table.ready().onSuccess(listed -> pending = null);
         var noKey = new KeyValue.Range(InstanceRecord.INSTANCES, InstanceRecord.INSTANCES + "\0", 1, true, 0, true);
         Promise<Void> reached = Promise.promise();
-        table.parts.store().sample(noKey, 0).onComplete(read -> reached.tryComplete(), reached::tryFail);
+        table.store.sample(noKey, 0).onComplete(read -> reached.tryComplete(), reached::tryFail);
         // A single silent member or a slow login can delay that read for seconds.
         loop.after(CHECK_MS, () -> {
             if (!reached.future().isComplete()) {
@@ -190,7 +195,7 @@ public final class SavedLists {
             ignore("the store refuses this agent");
             return;
         }
-        Currency saved = new Currency.Fixed(false, currentNanos, cause);
+        ListAge saved = new ListAge.Fixed(false, currentNanos, cause);
         long revision = content.header().revision();
         table.assumeFleetSize(content.header().fleetSize());
         List<EndpointTable> restored = new ArrayList<>();
@@ -203,10 +208,15 @@ public final class SavedLists {
                 restored.add(0, ofSite);
             }
         });
+        UnconfirmedRecords records = table.model.corrections.unconfirmed();
+        if (table.hasProbes()) {
+            content.header().unreachable().forEach(key -> records.presumeDead(key, loop.monotonicMs()));
+            table.refresh(records.takeChanged());
+        }
         // Their clients have used them in the last run, and should not get a dead endpoint with their first lookup.
         table.snapshot().views().forEach(table::noteUse);
         // This site comes last, so that no reader gets a list without its failover.
-        restored.forEach(ofSite -> ofSite.parts.events().loaded());
+        restored.forEach(ofSite -> ofSite.readers.loaded());
         LOG.warn(
                 "serving the saved lists of {} service(s), which are {} s old, until the store is available: {}",
                 table.heldServices(),
@@ -216,16 +226,15 @@ public final class SavedLists {
     }
 
     private void awaitReplacement(EndpointTable restored) {
-        if (!restored.isFromDisk() || restored.scope().isClosed()) {
+        if (restored.freshness() != Freshness.SAVED || restored.scope().isClosed()) {
             restored.assumeFleetSize(0);
             return;
         }
         Throwable error = restored.storeError();
         if (owner.isRefusal(error)) {
             LOG.warn(
-                    "{}: dropping the saved lists, because the store refuses this agent",
-                    restored.parts.model().title());
-            restored.scope().restore(Map.of(), 0, new Currency.Fixed(false, currentNanos, error), false);
+                    "{}: dropping the saved lists, because the store refuses this agent", restored.model.lists.title());
+            restored.scope().restore(Map.of(), 0, new ListAge.Fixed(false, currentNanos, error), false);
         } else {
             loop.after(CHECK_MS, () -> awaitReplacement(restored));
         }

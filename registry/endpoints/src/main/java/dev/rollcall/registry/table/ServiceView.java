@@ -1,17 +1,22 @@
 package dev.rollcall.registry.table;
 
+import dev.rollcall.registry.model.Failover;
+import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Rank;
 import dev.rollcall.registry.model.ServiceRules;
-import dev.rollcall.registry.model.SiteCopy;
-import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.table.corrections.CorrectedList;
+import dev.rollcall.registry.table.ranks.Ranks;
+import dev.rollcall.registry.table.ranks.SiteMerge;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.Stream;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
@@ -117,7 +122,8 @@ public record ServiceView(
     /** Returns the endpoints that a gateway may try when those of this view fail: the usable ones of the next site of the rule. */
     @API(status = API.Status.INTERNAL)
     public ServiceView standby() {
-        return Ranks.standby(this);
+        Target target = Objects.requireNonNullElseGet(reserve.subset, () -> Target.of(name));
+        return of(name, index, Ranks.standby(list(), listsOf(reserve.sites), target));
     }
 
     /** Returns the list that the name of the service stands for, which includes other sites while it fails over. */
@@ -163,46 +169,74 @@ public record ServiceView(
 
     /** Whether both views add the same instances of other sites, whatever their standby is. */
     boolean failsOverLike(ServiceView other) {
-        return withSites(failover, Reserve.NONE).failover.equals(withSites(other.failover, Reserve.NONE).failover);
+        return listsOf(failover).equals(listsOf(other.failover));
     }
 
-    /**
-     * Adds the instances of other sites, under another id if theirs is taken. The local split applies to all. Without one, the split
-     * of each site divides its own part.
-     */
+    /** Returns the same lists with another index. */
+    ServiceView at(long newIndex) {
+        Map<String, ServiceView> lists = new HashMap<>();
+        failover.forEach((tag, list) -> lists.put(tag, list.at(newIndex)));
+        return new ServiceView(name, newIndex, instances, endpoints, suspects, rules, Map.copyOf(lists), reserve);
+    }
+
+    /** Adds the instances of other sites; see {@link SiteMerge}. */
     ServiceView plus(List<ServiceView> others, long newIndex) {
-        Map<String, Instance> byId = new TreeMap<>();
-        instances.forEach(instance -> byId.put(instance.id(), instance));
-        boolean replaced = rules.split().isEmpty() && endpoints.isEmpty() && others.size() == 1;
-        Split split = (replaced ? others.get(0).rules : rules).split();
-        for (ServiceView other : others) {
-            for (Instance copy : split.isEmpty() ? other.withSharesAsWeights() : other.instances) {
-                Instance added = copy;
-                while (byId.putIfAbsent(added.id(), added) != null) {
-                    added = SiteCopy.renamed(added);
-                }
-            }
-        }
-        return of(name, newIndex, List.copyOf(byId.values()), rules.withSplit(split, rules.user()));
+        return of(name, newIndex, SiteMerge.of(list(), listsOf(others)));
     }
 
-    /** The sum of the weights stays, so that the split does not change the share of the whole list beside others. */
-    private List<Instance> withSharesAsWeights() {
-        if (rules.split().isEmpty()) {
-            return instances;
-        }
-        double own = weightOf(instances.stream().filter(Instance::isEndpoint));
-        double scale = Math.min(1, own / weightOf(endpoints.stream()));
-        Stream<Instance> scaled = endpoints.stream()
-                .map(one -> one.toBuilder()
-                        .weight((int) Math.max(1, Math.round(one.weight() * scale)))
-                        .build());
-        return Stream.concat(scaled, instances.stream().filter(one -> !one.isEndpoint()))
+    /** Returns the view as an agent would list it that has these copies, and has not failed over before. */
+    @API(status = API.Status.INTERNAL)
+    public ServiceView failingOver(Failover rule, Map<String, ServiceView> copiesBySite) {
+        return of(name, index, Ranks.of(list(), rule, listsOf(copiesBySite), Set.of()), rule, copiesBySite);
+    }
+
+    /** Returns the best rank that these instances of one site have in a list. */
+    @API(status = API.Status.INTERNAL)
+    public Rank rankIn(ServiceView local, List<String> tags) {
+        return Ranks.rankOf(list(), local.list(), tags);
+    }
+
+    /** Returns the number of failing instances that get traffic under {@link ServiceRules#protectBelow}. */
+    long kept() {
+        return rules.protectBelow() == 0
+                ? 0
+                : instances.stream()
+                        .filter(one -> one.details().failure() == Failure.KEPT)
+                        .count();
+    }
+
+    CorrectedList list() {
+        return new CorrectedList(instances, rules);
+    }
+
+    private static List<CorrectedList> listsOf(List<ServiceView> views) {
+        return views.stream().map(ServiceView::list).toList();
+    }
+
+    static Map<String, CorrectedList> listsOf(Map<String, ServiceView> bySite) {
+        return bySite.entrySet().stream()
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey, site -> site.getValue().list()));
+    }
+
+    static ServiceView of(String name, long index, CorrectedList list) {
+        return of(name, index, list.instances(), list.rules());
+    }
+
+    /** Returns the view of a service that does not fail over. */
+    static ServiceView ranked(String name, long index, CorrectedList list) {
+        return of(name, index, Ranks.of(list, Failover.OFF, Map.of(), Set.of()).own());
+    }
+
+    static ServiceView of(
+            String name, long index, Ranks.Result ranked, Failover rule, Map<String, ServiceView> copiesBySite) {
+        Map<String, ServiceView> lists = new HashMap<>();
+        ranked.failover().forEach((tag, list) -> lists.put(tag, of(name, index, list)));
+        List<ServiceView> usable = ranked.usableSites().stream()
+                .map(site -> Objects.requireNonNull(copiesBySite.get(site)))
                 .toList();
-    }
-
-    private static double weightOf(Stream<Instance> some) {
-        return some.mapToDouble(Instance::effectiveWeight).sum();
+        Reserve reserve = usable.isEmpty() ? Reserve.NONE : new Reserve(usable, rule.tags(), null);
+        return of(name, index, ranked.own()).withSites(lists, reserve);
     }
 
     /** Returns the name as the first instance that has one has registered it; otherwise the label, {@link #name}. */

@@ -80,10 +80,10 @@ final class ServiceViews {
     }
 
     /** Begins the next generation, without services. */
-    void reset() {
+    void reset(long nextGeneration) {
         views = TreePMap.empty();
         empty.clear();
-        generation++;
+        generation = nextGeneration;
         index = 0;
         evictedIndex = 0;
     }

@@ -2,6 +2,7 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import java.lang.ref.SoftReference;
 import java.util.ArrayList;
@@ -151,13 +152,9 @@ final class SiteLookup implements Lookup {
     }
 
     @Override
-    public boolean isOutdated() {
-        return local.isOutdated() || lagMs() > 0;
-    }
-
-    @Override
-    public boolean isStale() {
-        return local.isStale();
+    public Freshness freshness() {
+        Freshness own = local.freshness();
+        return own == Freshness.CURRENT && lagMs() > 0 ? Freshness.INTERRUPTED : own;
     }
 
     @Override

@@ -12,6 +12,12 @@ import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.registry.table.corrections.CorrectedList;
+import dev.rollcall.registry.table.corrections.UnconfirmedRecords;
+import dev.rollcall.registry.table.ranks.Failovers;
+import dev.rollcall.registry.table.ranks.Ranks;
+import dev.rollcall.registry.table.records.NotLoadedException;
+import dev.rollcall.registry.table.records.StoredLists;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -71,11 +77,11 @@ public final class Sites {
 
     Sites(EndpointTable local, UpdateNotifier topics) {
         this.local = local;
-        this.loop = local.parts.loop();
-        this.model = local.parts.model();
+        this.loop = local.loop;
+        this.model = local.model;
         this.topics = topics;
         this.all = new SiteLookup(this, SiteDirectory.ALL);
-        model.failOverWith(view -> closed ? view : withSites(view));
+        model.rankWith(this::withSites);
     }
 
     /**
@@ -85,7 +91,7 @@ public final class Sites {
      * @param limit of the copies of all sites, of which each gets an equal part
      */
     public void configure(String datacenter, long limit, OnDemand held) {
-        model.setDatacenter(datacenter);
+        model.lists.setDatacenter(datacenter);
         maxBytes = limit;
         scope = new OnDemand(held.allowed(), held.always(), held.pinned(), null);
     }
@@ -102,7 +108,7 @@ public final class Sites {
 
     /** Returns the limit of the copies of one site. */
     public long bytesPerSite() {
-        return maxBytes / Math.max(1, model.directory().links().size());
+        return maxBytes / Math.max(1, local.directory().links().size());
     }
 
     public long heapBytes() {
@@ -124,7 +130,7 @@ public final class Sites {
 
     /** Returns the state of a link; null for an unknown site. A link without an importer is lost, whatever the last one wrote. */
     public @Nullable LinkState link(String site) {
-        LinkState stored = model.directory().links().get(site);
+        LinkState stored = local.directory().links().get(site);
         long sinceMs = withoutImporterSinceMs.getOrDefault(site, Long.MAX_VALUE);
         boolean inTime = loop.currentTimeMillis() - sinceMs < ELECTION_MS;
         if (stored == null || inTime || !stored.problem().isEmpty()) {
@@ -143,7 +149,7 @@ public final class Sites {
                 : Math.max(1, loop.currentTimeMillis() - link.sinceMs());
     }
 
-    /** Returns the table of a linked site when it has its first list. Fails with {@link Lookup.NotLoadedException}. */
+    /** Returns the table of a linked site when it has its first list. Fails with {@link NotLoadedException}. */
     public Future<EndpointTable> table(String site) {
         EndpointTable known = tables.get(site);
         if (known != null && known.ready().succeeded()) {
@@ -155,7 +161,7 @@ public final class Sites {
             Future<Void> ready = table == null || failure != null ? Future.failedFuture(failure) : table.ready();
             return loop.withTimeout(LOAD_MS, ready)
                     .map(table)
-                    .recover(cause -> Future.failedFuture(new Lookup.NotLoadedException("the site " + site, cause)));
+                    .recover(cause -> Future.failedFuture(new NotLoadedException("the site " + site, cause)));
         });
     }
 
@@ -182,8 +188,8 @@ public final class Sites {
     /** Returns the table of a site, which is started at its first use; null without a link. */
     @Nullable
     EndpointTable open(String site) {
-        if (!closed && !tables.containsKey(site) && model.directory().links().containsKey(site)) {
-            KeyValue copies = new MovedPrefix(local.parts.store(), InstanceRecord.INSTANCES, SiteCopy.prefix(site));
+        if (!closed && !tables.containsKey(site) && local.directory().links().containsKey(site)) {
+            KeyValue copies = new MovedPrefix(local.store, InstanceRecord.INSTANCES, SiteCopy.prefix(site));
             EndpointTable table = new EndpointTable(loop, copies, null, 0);
             table.withMaxBytes(bytesPerSite()).onDemand(scope);
             table.ofSite(
@@ -199,23 +205,27 @@ public final class Sites {
 
     private void copiesChanged(EndpointTable table, Set<String> services) {
         refresh(services);
-        if (!Collections.disjoint(table.parts.model().doubts.servicesWithSuspects(), services)) {
+        if (!Collections.disjoint(table.model.corrections.unconfirmed().servicesWithSuspects(), services)) {
             local.review.runSoon();
         }
     }
 
-    private ServiceView withSites(ServiceView view) {
-        Failover rule = ruleOf(view);
+    private ServiceView withSites(String service, long index, CorrectedList list) {
+        Failover rule = closed ? Failover.OFF : ruleOf(service, list.rules());
         Map<String, ServiceView> copies = new HashMap<>();
         for (String site : rule.to()) {
             // A standby alone does not make this agent follow a site. The first use of the service does.
-            EndpointTable table = tables.containsKey(site) || Ranks.isShort(view, rule) ? open(site) : null;
+            EndpointTable table = tables.containsKey(site) || Ranks.isShort(list, rule) ? open(site) : null;
             if (table != null) {
-                ServiceView listed = table.snapshot().view(view.name());
-                copies.put(site, isLost(site) ? table.parts.model().doubts.ofLostLink(listed) : listed);
+                ServiceView listed = table.snapshot().view(service);
+                UnconfirmedRecords unconfirmed = table.model.corrections.unconfirmed();
+                copies.put(
+                        site, isLost(site) ? listed.with(unconfirmed.ofLostLink(service, listed.instances())) : listed);
             }
         }
-        return failovers.apply(view, rule, copies, isLoading(view, rule), loop.monotonicMs());
+        Ranks.Result ranked = failovers.apply(
+                service, list, rule, ServiceView.listsOf(copies), isLoading(service, rule), loop.monotonicMs());
+        return ServiceView.of(service, index, ranked, rule, copies);
     }
 
     private boolean isLost(String site) {
@@ -223,13 +233,13 @@ public final class Sites {
     }
 
     /** Returns the tables of the copies, given the reason for which the local one is unconfirmed. */
-    List<DoubtReview.Source> sources(Doubt.Reason ofLocal) {
-        List<DoubtReview.Source> sources = new ArrayList<>();
+    List<TableReview.Reviewed> reviewed(Doubt.Reason ofLocal) {
+        List<TableReview.Reviewed> sources = new ArrayList<>();
         tables.forEach((site, table) -> {
             Predicate<String> mayFailOver =
                     name -> ruleOf(model.snapshot().view(name)).to().contains(site);
             Doubt.Reason reason = isLost(site) ? Doubt.Reason.LINK_LOST : ofLocal;
-            sources.add(DoubtReview.Source.of(
+            sources.add(TableReview.Reviewed.of(
                     site, table, reason, () -> local.used().filter(mayFailOver)));
         });
         return sources;
@@ -248,9 +258,13 @@ public final class Sites {
     }
 
     private Failover ruleOf(ServiceView view) {
-        return view.name().equals(HeldServices.NONE)
+        return ruleOf(view.name(), view.rules());
+    }
+
+    private Failover ruleOf(String service, ServiceRules rules) {
+        return service.equals(StoredLists.DIRECTORY)
                 ? Failover.OFF
-                : model.directory().failoverOf(view.rules());
+                : local.directory().failoverOf(rules);
     }
 
     /** Keeps the copies that a service may need in memory, and waits for them if it needs them now. Thread-safe. */
@@ -261,7 +275,7 @@ public final class Sites {
         for (String site : rule.to()) {
             Future<?> loaded =
                     linked.contains(site) ? table(site).compose(table -> table.inspect(view.name())) : result;
-            if (!loaded.isComplete() && Ranks.isShort(view, rule)) {
+            if (!loaded.isComplete() && Ranks.isShort(view.list(), rule)) {
                 result = Future.join(result, loaded)
                         .transform(
                                 done -> Future.succeededFuture(model.snapshot().find(view.name())));
@@ -273,11 +287,11 @@ public final class Sites {
     /** Whether a list is empty only until copies are loaded. A gateway would drop its endpoints for that moment. */
     boolean awaitsCopies(ServiceView view) {
         Failover rule = ruleOf(view);
-        return view.failover().isEmpty() && isLoading(view, rule) && Ranks.isShort(view, rule);
+        return view.failover().isEmpty() && isLoading(view.name(), rule) && Ranks.isShort(view.list(), rule);
     }
 
-    private boolean isLoading(ServiceView view, Failover rule) {
-        return rule.to().stream().map(tables::get).anyMatch(table -> table != null && table.isLoading(view.name()));
+    private boolean isLoading(String service, Failover rule) {
+        return rule.to().stream().map(tables::get).anyMatch(table -> table != null && table.isLoading(service));
     }
 
     /** Begins to load the copies that the subscribers of these services may need. */
@@ -292,14 +306,14 @@ public final class Sites {
     /** Completes when the first list of all services has those that fail over. Never fails. */
     Future<?> loaded() {
         Set<String> needed =
-                new HashSet<>(model.directory().failoverOf(ServiceRules.NONE).to());
+                new HashSet<>(local.directory().failoverOf(ServiceRules.NONE).to());
         model.snapshot().views().forEach(view -> needed.addAll(ruleOf(view).to()));
         return Future.join(needed.stream().map(this::table).toList()).otherwiseEmpty();
     }
 
     /** Applies the directory, if it has changed. */
     void review() {
-        SiteDirectory directory = model.directory();
+        SiteDirectory directory = local.directory();
         if (closed || (!directory.inUse() && applied == null)) {
             return;
         }
@@ -343,14 +357,14 @@ public final class Sites {
             }
         });
         // Thousands of agents follow only the sites that their clients use.
-        if (local.parts.crowd().isSmall() && !scope.always()) {
+        if (local.store.pacing().crowd().isSmall() && !scope.always()) {
             names.forEach(this::open);
         }
     }
 
     private void refresh(Collection<String> services) {
         Set<String> standbyChanged = new HashSet<>();
-        local.publish(model.applyFailover(services, standbyChanged), false);
+        local.publish(model.refresh(services, standbyChanged), false);
         if (local.ready().succeeded()) {
             topics.changed(standbyChanged, false);
             topics.resume();

@@ -1,5 +1,7 @@
 package dev.rollcall.registry.table;
 
+import dev.rollcall.registry.table.records.Omissions;
+import dev.rollcall.registry.table.records.StoredLists;
 import java.lang.ref.SoftReference;
 import java.util.Collection;
 import java.util.List;
@@ -64,14 +66,14 @@ public final class TableSnapshot {
     /** Returns the services in memory that have no endpoints, also no suspects. */
     public List<String> withoutEndpoints() {
         return views.values().stream()
-                .filter(view -> view.endpoints().isEmpty() && !view.name().equals(HeldServices.NONE))
+                .filter(view -> view.endpoints().isEmpty() && !view.name().equals(StoredLists.DIRECTORY))
                 .map(ServiceView::name)
                 .toList();
     }
 
     /** Returns the number of services with instances, or of those that are held singly. */
     public int heldServices() {
-        return whole ? services().size() : views.size() - (views.containsKey(HeldServices.NONE) ? 1 : 0);
+        return whole ? services().size() : views.size() - (views.containsKey(StoredLists.DIRECTORY) ? 1 : 0);
     }
 
     /** Returns a service; without instances if it is unknown, deregistered or not held. */

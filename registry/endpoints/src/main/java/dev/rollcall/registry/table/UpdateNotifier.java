@@ -2,6 +2,7 @@ package dev.rollcall.registry.table;
 
 import dev.rollcall.common.heap.ShrinkingSet;
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.table.records.Following;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class UpdateNotifier {
     static final long COALESCE_MS = 50;
     /** Name of the topic for changes of any service; no service has this name. */
-    static final String ALL = "";
+    static final String ALL = Following.Readers.ANY;
 
     private final EventLoopExecutor loop;
     private final Function<String, @Nullable ServiceView> current;

@@ -11,9 +11,11 @@ import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.table.corrections.MassLossProtection;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
@@ -51,15 +53,12 @@ class EndpointTableTest {
 
     @Test
     void listsAgainWhenInstancesThatWereLeftOutFit() {
-        TableSpace two = new TableSpace();
+        TableModel two = new TableModel(new MassLossProtection(0), () -> 0);
         for (String id : List.of("a", "b")) {
-            two.add(
-                    Records.instance("orders", id, Status.PASSING),
-                    Long.MAX_VALUE,
-                    service -> Collections.emptySortedMap(),
-                    displaced -> {});
+            String value = Records.value(Records.instance("orders", id, Status.PASSING));
+            two.lists.apply(1, List.of(new Change(new Pair(Records.key("orders", id), value, 1, 1, 0), false)));
         }
-        table.withMaxBytes(two.bytes());
+        table.withMaxBytes(two.usage().bytes());
         startWith("a", "b");
         Records.put(store, "orders", "c");
         Await.until("c is left out", () -> table.snapshot().isIncomplete("orders"));

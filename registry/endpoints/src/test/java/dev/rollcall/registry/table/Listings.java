@@ -1,16 +1,17 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.registry.port.KeyValue.Listing;
+import dev.rollcall.registry.table.records.ListLoad;
 import java.util.Set;
 
 /** Loads lists that are in memory into a table model. */
 final class Listings {
     private Listings() {}
 
-    /** See {@link TableModel#replace}. */
+    /** See {@link StoredLists#replace}. */
     static Set<String> replace(TableModel model, Listing listing, boolean wasConfirmed) {
-        TableModel.Load load = model.load(null, false);
+        ListLoad load = model.lists.load(null, false);
         listing.pairs().forEach(load::add);
-        return model.replace(load, listing.revision(), wasConfirmed);
+        return model.lists.replace(load, listing.revision(), wasConfirmed);
     }
 }

@@ -12,6 +12,7 @@ import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Listing;
 import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.table.corrections.MassLossProtection;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -206,7 +207,7 @@ class MassLossProtectionTest {
             store.remove(key(id));
             Pair moved = pair(id + "2", "agent-" + id, "10.0.9." + id.charAt(0) % 10, Status.PASSING);
             store.put(moved.key(), moved);
-            model.apply(revision, List.of(deletion(id), new Change(moved, false)));
+            model.lists.apply(revision, List.of(deletion(id), new Change(moved, false)));
         }
         assertEquals("a2=passing b2=passing c2=passing", table());
         assertTrue(protection.isIdle());
@@ -295,7 +296,8 @@ class MassLossProtectionTest {
         lose("a", "b", "c");
         assertEquals("a=suspect b=suspect c=suspect", table());
         store.remove(Records.key("admin", "p"));
-        model.apply(++revision, List.of(new Change(new Pair(Records.key("admin", "p"), "", 0, revision, 0), true)));
+        model.lists.apply(
+                ++revision, List.of(new Change(new Pair(Records.key("admin", "p"), "", 0, revision, 0), true)));
         pass(60 * SECOND);
         writeOther("admin", "a", "agent-a");
         assertEquals("a=suspect b=suspect c=suspect", table());
@@ -353,7 +355,8 @@ class MassLossProtectionTest {
         register("a", "b");
         lose("a", "b", "e");
         assertEquals("a=suspect b=suspect e=suspect f=passing", table());
-        model.apply(++revision, List.of(new Change(new Pair("rollcall/instances/orders", "", 0, revision, 0), true)));
+        model.lists.apply(
+                ++revision, List.of(new Change(new Pair("rollcall/instances/orders", "", 0, revision, 0), true)));
         assertEquals("a=suspect b=suspect e=suspect f=passing", table());
     }
 
@@ -446,7 +449,7 @@ class MassLossProtectionTest {
         TableModel unprotected = new TableModel(new MassLossProtection(0), this::nowMs);
         register("a", "b", "c");
         Listings.replace(unprotected, new Listing(revision, List.copyOf(store.values())), true);
-        unprotected.apply(++revision, List.of(deletion("a"), deletion("b"), deletion("c")));
+        unprotected.lists.apply(++revision, List.of(deletion("a"), deletion("b"), deletion("c")));
         assertEquals(List.of(), unprotected.snapshot().service("orders").instances());
     }
 
@@ -494,7 +497,7 @@ class MassLossProtectionTest {
 
     private void put(Pair pair) {
         store.put(pair.key(), pair);
-        model.apply(revision, List.of(new Change(pair, false)));
+        model.lists.apply(revision, List.of(new Change(pair, false)));
     }
 
     /** The records vanish in one revision. */
@@ -505,7 +508,7 @@ class MassLossProtectionTest {
             store.remove(key(id));
             changes.add(deletion(id));
         }
-        model.apply(revision, changes);
+        model.lists.apply(revision, changes);
     }
 
     private void list(boolean wasConfirmed) {

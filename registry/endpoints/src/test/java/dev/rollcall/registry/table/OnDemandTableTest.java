@@ -20,6 +20,8 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.table.records.NotLoadedException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -228,7 +230,7 @@ class OnDemandTableTest {
         for (String name : List.of("s2", "unknown")) {
             Future<Lookup.Found> found = table.find(name);
             clock.runTasks();
-            assertInstanceOf(Lookup.NotLoadedException.class, found.cause());
+            assertInstanceOf(NotLoadedException.class, found.cause());
         }
         List<ServiceView> seen = subscribe("s3");
         assertEquals(List.of(), seen);
@@ -265,7 +267,7 @@ class OnDemandTableTest {
         int one = callsDuring(ofMinutes(2));
         IntStream.range(1, 15).forEach(i -> subscribe("s" + i));
         assertEquals(one, callsDuring(ofMinutes(2)));
-        assertTrue(table.ageMs() <= HeldServices.PROBE_INTERVAL_MS);
+        assertTrue(table.ageMs() <= Freshness.OLD_AFTER_MS / 2);
     }
 
     @Test
@@ -273,7 +275,7 @@ class OnDemandTableTest {
         fill(0, MANY);
         start();
         ids("s1");
-        IntStream.range(0, 2 * FirstLookups.MAX_MISSES).forEach(i -> ids("first-" + i));
+        IntStream.range(0, 200).forEach(i -> ids("first-" + i));
         int before = calls;
         IntStream.range(0, 20_000).forEach(i -> assertEquals(List.of(), ids("none-" + i)));
         assertEquals(before, calls);

@@ -13,7 +13,6 @@ import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.ManualScheduler;
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -21,6 +20,10 @@ import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.table.records.NotLoadedException;
+import dev.rollcall.registry.table.records.SavedListsFile;
+import dev.rollcall.registry.table.records.SavedTime;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
@@ -79,25 +82,25 @@ class SavedListsTest {
         useOrders(mode);
         Records.put(store, "orders", "o2");
         clock.advance(ofMillis(250));
-        List<Instance> stored = table.parts.model().stored("orders");
+        List<Instance> stored = table.model.lists.instances("orders");
 
         for (int hours = 1; hours <= 2; hours++) {
             restartWithoutStore(Duration.ofHours(1));
             assertEquals(List.of("o1", "o2"), ids("orders"));
-            assertEquals(stored, table.parts.model().stored("orders"));
+            assertEquals(stored, table.model.lists.instances("orders"));
             assertEquals(60L * hours, table.ageMs() / 60_000);
-            assertTrue(table.isFromDisk() && table.isOutdated() && !table.hasAllFromDisk());
+            assertTrue(table.freshness() == Freshness.SAVED && table.isOutdated() && !table.hasAllFromDisk());
             assertNotLoaded("unused");
         }
         List<ServiceView> orders = subscribe("orders");
         List<ServiceView> unused = subscribe("unused");
         assertEquals(List.of(), unused);
-        assertEquals(Doubt.Reason.SAVED, DoubtReview.Source.local(table).reason());
+        assertEquals(Freshness.SAVED, table.freshness());
 
         store.delete(Records.key("orders", "o1"));
         store.down(false);
         clock.advance(ofSeconds(15));
-        assertFalse(table.isFromDisk() || table.isOutdated());
+        assertFalse(table.freshness() == Freshness.SAVED || table.isOutdated());
         assertEquals(!usedOnly, table.holdsAll());
         assertEquals(1, orders.get(orders.size() - 1).endpoints().size());
         assertTrue(orders.get(orders.size() - 1).index() > orders.get(0).index());
@@ -155,7 +158,7 @@ class SavedListsTest {
         Future<Lookup.Found> first = table.find("orders");
         clock.advance(ofSeconds(5));
         assertEquals(2, first.result().view().instances().size());
-        assertFalse(table.isFromDisk());
+        assertFalse(table.freshness() == Freshness.SAVED);
     }
 
     @ParameterizedTest
@@ -241,9 +244,9 @@ class SavedListsTest {
         memberResponds = true;
         restart(ofSeconds(1));
         clock.advance(ofSeconds(9));
-        assertFalse(table.isFromDisk());
+        assertFalse(table.freshness() == Freshness.SAVED);
         clock.advance(ofSeconds(2));
-        assertTrue(table.isFromDisk());
+        assertTrue(table.freshness() == Freshness.SAVED);
     }
 
     @Test
@@ -381,7 +384,7 @@ class SavedListsTest {
     private void assertNotLoaded(String service) {
         Future<Lookup.Found> found = table.find(service);
         clock.advance(ofSeconds(1));
-        assertInstanceOf(Lookup.NotLoadedException.class, found.cause());
+        assertInstanceOf(NotLoadedException.class, found.cause());
     }
 
     private List<ServiceView> subscribe(String service) {

@@ -149,7 +149,7 @@ class StaleTableTest {
                         }
                         return method.invoke(down, arguments);
                     });
-            reader = new EndpointTable(new EventLoopExecutor(vertx, clock), member, null, Prober.INTERVAL_MS);
+            reader = new EndpointTable(new EventLoopExecutor(vertx, clock), member, null, 0);
             reader.start();
             clock.advance(Duration.ofSeconds(2));
         }

@@ -13,6 +13,8 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Listing;
 import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.table.corrections.MassLossProtection;
+import dev.rollcall.registry.table.records.Omissions;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -38,7 +40,7 @@ class TableLimitTest {
     private long lease;
 
     TableLimitTest() {
-        model.setMaxBytes(MAX_BYTES);
+        model.lists.setMaxBytes(MAX_BYTES);
     }
 
     @Test
@@ -53,7 +55,7 @@ class TableLimitTest {
             assertTrue(snapshot.isIncomplete("big") && !snapshot.find("big").isLeftOut());
             assertTrue(snapshot.find("other").isLeftOut());
             assertFalse(snapshot.isIncomplete("web") || snapshot.find("unknown").isLeftOut());
-            assertFalse(model.isListUseful());
+            assertFalse(model.lists.isListUseful());
             list();
         }
     }
@@ -74,7 +76,7 @@ class TableLimitTest {
     @ParameterizedTest
     @ValueSource(strings = {"shop", "team-a-%d", "team-a-%d-x"})
     void largestServiceOrFamilyGivesWay(String names) {
-        model.setMaxBytes(10 * MAX_BYTES);
+        model.lists.setMaxBytes(10 * MAX_BYTES);
         putMany("team-b-web", 30, 1);
         put("tagged", "t", LARGE);
         for (int i = 0; i < 600; i++) {
@@ -89,7 +91,7 @@ class TableLimitTest {
                         count, model.snapshot().service(service).instances().size(), service);
                 assertFalse(model.snapshot().isIncomplete(service), service);
             });
-            assertTrue(model.usage().bytes() <= model.maxBytes());
+            assertTrue(model.usage().bytes() <= model.lists.maxBytes());
             list();
         }
     }
@@ -126,15 +128,15 @@ class TableLimitTest {
     void asksForListWhenThereIsRoomOrNothingIsMissing() {
         putMany("big", 7, LARGE);
         delete(Records.key("big", "i0"));
-        assertTrue(model.isListUseful());
+        assertTrue(model.lists.isListUseful());
         list();
         assertFalse(model.snapshot().isIncomplete());
 
         put("big", "o", LARGE);
         put("big", "o", LARGE + 1);
-        assertFalse(model.isListUseful());
+        assertFalse(model.lists.isListUseful());
         delete(Records.key("big", "o"));
-        assertTrue(model.isListUseful());
+        assertTrue(model.lists.isListUseful());
     }
 
     @Test
@@ -162,7 +164,7 @@ class TableLimitTest {
         write(Records.key("big", "i1"), "x".repeat(1_400_000));
         write(Records.key("x".repeat(100_000), "i1"), "{}");
 
-        assertEquals(2, model.records.ignored());
+        assertEquals(2, model.lists.reader().ignored());
         assertEquals(
                 List.of("big"),
                 model.snapshot().views().stream().map(ServiceView::name).toList());
@@ -212,7 +214,7 @@ class TableLimitTest {
 
     @Test
     void instancesHoldEqualTextsOnce() {
-        model.setMaxBytes(700_000);
+        model.lists.setMaxBytes(700_000);
         for (int pass = 0; pass < 3; pass++) {
             watching = pass != 1;
             for (int i = 0; i < 1_000; i++) {
@@ -244,7 +246,7 @@ class TableLimitTest {
     @ValueSource(ints = {0, 7})
     void countsItsRealMemoryAfterChurn(int leaseId) {
         lease = leaseId;
-        model.setMaxBytes(100 * MAX_BYTES);
+        model.lists.setMaxBytes(100 * MAX_BYTES);
         RetainedHeap heap = new RetainedHeap(model);
         for (int round = 1; round <= 3; round++) {
             for (int service = 0; service < 25; service++) {
@@ -297,7 +299,7 @@ class TableLimitTest {
 
     private void notify(Change change) {
         if (watching) {
-            model.apply(revision, List.of(change));
+            model.lists.apply(revision, List.of(change));
         }
     }
 

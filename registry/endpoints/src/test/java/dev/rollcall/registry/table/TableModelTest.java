@@ -9,6 +9,7 @@ import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Listing;
 import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.table.corrections.MassLossProtection;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -38,11 +39,11 @@ class TableModelTest {
     @Test
     void indexIsRevisionOfLastChangeOfService() {
         Listings.replace(model, listing(9, pair("orders", "a", 5), pair("payments", "p", 4)), true);
-        assertEquals(Set.of("payments"), model.apply(12, List.of(put("payments", "q", 12))));
+        assertEquals(Set.of("payments"), model.lists.apply(12, List.of(put("payments", "q", 12))));
         assertEquals(5, index("orders"));
         assertEquals(12, index("payments"));
         assertEquals(12, model.snapshot().index());
-        model.apply(14, List.of(delete("orders", "a", 14)));
+        model.lists.apply(14, List.of(delete("orders", "a", 14)));
         assertEquals(14, index("orders"));
         assertEquals(List.of(), ids("orders"));
         assertEquals(1, model.snapshot().services().size());
@@ -50,9 +51,9 @@ class TableModelTest {
 
     @Test
     void appliesChangesOfOneInstanceInOrder() {
-        model.apply(7, List.of(put("orders", "a", 5), delete("orders", "a", 6), put("orders", "a", 7)));
+        model.lists.apply(7, List.of(put("orders", "a", 5), delete("orders", "a", 6), put("orders", "a", 7)));
         assertEquals(List.of("a"), ids("orders"));
-        model.apply(9, List.of(put("orders", "b", 8), delete("orders", "b", 9)));
+        model.lists.apply(9, List.of(put("orders", "b", 8), delete("orders", "b", 9)));
         assertEquals(List.of("a"), ids("orders"));
     }
 
@@ -61,7 +62,7 @@ class TableModelTest {
         long revision = 2;
         for (Status status : Status.values()) {
             Instance instance = Records.instance("orders", status.text(), status);
-            model.apply(
+            model.lists.apply(
                     revision++,
                     List.of(new Change(
                             new Pair(Records.key("orders", status.text()), Records.value(instance), 1, 2, 0), false)));
@@ -107,8 +108,8 @@ class TableModelTest {
     void keepsLimitedNumberOfEmptyServices() {
         int services = ServiceViews.MAX_EMPTY_SERVICES + 5;
         for (int i = 0; i < services; i++) {
-            model.apply(100 + 2 * i, List.of(put("s" + i, "a", 100 + 2 * i)));
-            model.apply(101 + 2 * i, List.of(delete("s" + i, "a", 101 + 2 * i)));
+            model.lists.apply(100 + 2 * i, List.of(put("s" + i, "a", 100 + 2 * i)));
+            model.lists.apply(101 + 2 * i, List.of(delete("s" + i, "a", 101 + 2 * i)));
         }
         assertEquals(ServiceViews.MAX_EMPTY_SERVICES, model.snapshot().views().size());
         assertEquals(99 + 2 * services, index("s" + (services - 1)));
@@ -121,7 +122,7 @@ class TableModelTest {
         Pair broken = new Pair(Records.key("orders", "b"), "{}", 6, 6, 0);
         Listings.replace(model, listing(9, pair("orders", "a", 5), broken), true);
         assertEquals(List.of("a"), ids("orders"));
-        model.apply(10, List.of(new Change(new Pair(Records.key("orders", "a"), "no JSON", 5, 10, 0), false)));
+        model.lists.apply(10, List.of(new Change(new Pair(Records.key("orders", "a"), "no JSON", 5, 10, 0), false)));
         assertEquals(List.of(), ids("orders"));
         assertEquals(10, index("orders"));
     }
@@ -129,22 +130,22 @@ class TableModelTest {
     @Test
     void rulesOutlastTheInstancesAndEndWithAListThatLacksThem() {
         Listings.replace(model, listing(9, rules("orders")), true);
-        model.apply(10, List.of(put("orders", "a", 10)));
+        model.lists.apply(10, List.of(put("orders", "a", 10)));
         assertEquals("canary=10", splitOf("orders"));
 
         assertEquals(Set.of("orders"), Listings.replace(model, listing(12, pair("orders", "a", 10)), true));
         assertEquals("", splitOf("orders"));
         assertEquals(12, index("orders"));
-        assertEquals(0, model.records.ignored());
+        assertEquals(0, model.lists.reader().ignored());
     }
 
     @Test
     void rulesOfOneUserCannotDisplaceThoseOfAnother() {
-        model.setMaxBytes(1 << 20);
+        model.lists.setMaxBytes(1 << 20);
         for (int i = 0; i < 2_000; i++) {
-            model.apply(9, List.of(new Change(rules("team-" + i), false)));
+            model.lists.apply(9, List.of(new Change(rules("team-" + i), false)));
         }
-        model.apply(10, List.of(new Change(rules("orders"), false)));
+        model.lists.apply(10, List.of(new Change(rules("orders"), false)));
         assertEquals("canary=10", splitOf("orders"));
         assertEquals("", splitOf("team-1999"));
     }

@@ -9,6 +9,7 @@ import dev.rollcall.registry.fixture.RetainedHeap;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.table.records.NotLoadedException;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -101,7 +102,7 @@ class TargetsTest {
     void heldServiceIsFoundWhileOtherNamesCannotBeLoaded() {
         Function<Target, Future<Lookup.Found>> find = name -> name.service().equals("db")
                 ? Future.succeededFuture(new Lookup.Found(view("db", "a", "b"), new Lookup.Version(0, 1, 1), false))
-                : Future.failedFuture(new Lookup.NotLoadedException());
+                : Future.failedFuture(new NotLoadedException());
         assertEquals(
                 view("db", "a"),
                 Targets.find(Target.candidates("a.db"), find).result().view());

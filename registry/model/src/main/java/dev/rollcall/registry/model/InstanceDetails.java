@@ -111,36 +111,44 @@ public record InstanceDetails(
     }
 
     public InstanceDetails withDoubt(Doubt newDoubt) {
-        return new InstanceDetails(reason, checks, attributes, agentAddress, users, override, origin, node, newDoubt, failure);
+        return new InstanceDetails(
+                reason, checks, attributes, agentAddress, users, override, origin, node, newDoubt, failure);
     }
 
     public InstanceDetails withFailure(Failure newFailure) {
-        return new InstanceDetails(reason, checks, attributes, agentAddress, users, override, origin, node, doubt, newFailure);
+        return new InstanceDetails(
+                reason, checks, attributes, agentAddress, users, override, origin, node, doubt, newFailure);
     }
 
     public InstanceDetails withOrigin(InstanceOrigin newOrigin) {
-        return new InstanceDetails(reason, checks, attributes, agentAddress, users, override, newOrigin, node, doubt, failure);
+        return new InstanceDetails(
+                reason, checks, attributes, agentAddress, users, override, newOrigin, node, doubt, failure);
     }
 
     public InstanceDetails withChecks(List<CheckSummary> newChecks) {
-        return new InstanceDetails(reason, newChecks, attributes, agentAddress, users, override, origin, node, doubt, failure);
+        return new InstanceDetails(
+                reason, newChecks, attributes, agentAddress, users, override, origin, node, doubt, failure);
     }
 
     public InstanceDetails withAttributes(ServiceAttributes newAttributes) {
-        return new InstanceDetails(reason, checks, newAttributes, agentAddress, users, override, origin, node, doubt, failure);
+        return new InstanceDetails(
+                reason, checks, newAttributes, agentAddress, users, override, origin, node, doubt, failure);
     }
 
     public InstanceDetails withUsers(InstanceUsers newUsers) {
-        return new InstanceDetails(reason, checks, attributes, agentAddress, newUsers, override, origin, node, doubt, failure);
+        return new InstanceDetails(
+                reason, checks, attributes, agentAddress, newUsers, override, origin, node, doubt, failure);
     }
 
     public InstanceDetails withOverride(InstanceOverride newOverride) {
-        return new InstanceDetails(reason, checks, attributes, agentAddress, users, newOverride, origin, node, doubt, failure);
+        return new InstanceDetails(
+                reason, checks, attributes, agentAddress, users, newOverride, origin, node, doubt, failure);
     }
 
     /** Returns the details with another reason. */
     public InstanceDetails withReason(String newReason) {
-        return new InstanceDetails(newReason, checks, attributes, agentAddress, users, override, origin, node, doubt, failure);
+        return new InstanceDetails(
+                newReason, checks, attributes, agentAddress, users, override, origin, node, doubt, failure);
     }
 
     /** Returns the details with another address of the agent; empty for none. */

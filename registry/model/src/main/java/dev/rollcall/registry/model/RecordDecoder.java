@@ -70,7 +70,8 @@ final class RecordDecoder extends JsonReader {
         InstanceOverride override = addedObject("override").override();
         boolean portOpen = Boolean.TRUE.equals(read("portOpen")) && status() == Status.CRITICAL;
         Failure failure = portOpen ? Failure.PORT_OPEN : Failure.NONE;
-        return new InstanceDetails(reason, checks, attributes, agentAddress, by, override, origin, nodeText(), Doubt.NONE, failure);
+        return new InstanceDetails(
+                reason, checks, attributes, agentAddress, by, override, origin, nodeText(), Doubt.NONE, failure);
     }
 
     private CheckSummary check() {

@@ -53,7 +53,12 @@ public record ServiceRules(Split split, @Nullable Failover failover, String user
                     value.length() <= MAX_CHARACTERS, "the record has more than %s characters", MAX_CHARACTERS);
             JsonReader json = new JsonReader(JsonReader.parseObject("the record", value)).require("split");
             Failover failover = json.has("failover") ? Failover.decode(json.child("failover")) : null;
-            return new ServiceRules(Split.decode(json.object("split")), failover, json.text("user"), "", json.number("protectBelow", 0));
+            return new ServiceRules(
+                    Split.decode(json.object("split")),
+                    failover,
+                    json.text("user"),
+                    "",
+                    json.number("protectBelow", 0));
         } catch (InvalidServiceException invalid) {
             return new ServiceRules(Split.NONE, null, "", String.valueOf(invalid.getMessage()));
         }

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param name given by command; empty for none
  * @param importers the elected agent of each link that has one
  * @param marked whether it has the {@link #IN_USE_KEY}, which outlasts the last link
+ * @param users how many agents of this site use each service
  */
 @API(status = API.Status.INTERNAL)
 public record SiteDirectory(
@@ -31,7 +32,8 @@ public record SiteDirectory(
         ServiceRules defaults,
         Map<String, LinkState> links,
         Map<String, String> importers,
-        boolean marked) {
+        boolean marked,
+        ServiceUsers users) {
     public static final String DEFAULT_NAME = "dc1";
     /** The reserved name for this site and all others together. */
     public static final String ALL = "all";
@@ -51,7 +53,7 @@ public record SiteDirectory(
 
     /** Returns the directory of a cluster without sites. */
     public static SiteDirectory of(String configured) {
-        return new SiteDirectory(configured, "", ServiceRules.NONE, Map.of(), Map.of(), false);
+        return new SiteDirectory(configured, "", ServiceRules.NONE, Map.of(), Map.of(), false, ServiceUsers.UNKNOWN);
     }
 
     /** Returns the most frequent datacenter; empty for none. In a tie, the default loses. */
@@ -89,7 +91,8 @@ public record SiteDirectory(
                 rules,
                 key.startsWith(LINKS) ? with(links, key, value, LinkState::decode) : links,
                 key.startsWith(IMPORTERS) ? with(importers, key, value, JsonReader::shortened) : importers,
-                key.equals(IN_USE_KEY) ? value != null : marked);
+                key.equals(IN_USE_KEY) ? value != null : marked,
+                key.equals(ServiceUsers.KEY) ? ServiceUsers.decode(Objects.requireNonNullElse(value, "")) : users);
     }
 
     private static <T> Map<String, T> with(

@@ -70,7 +70,8 @@ final class Traffic {
     static int weightOf(Instance instance) {
         // Records can have an invalid IPv6 address, which gateways reject.
         boolean reachable = instance.address().indexOf(':') < 0 || NetUtil.isValidIpV6Address(instance.address());
-        if (!reachable || !(instance.status().getsTraffic() || instance.details().failure() == Failure.KEPT)) {
+        if (!reachable
+                || !(instance.status().getsTraffic() || instance.details().failure() == Failure.KEPT)) {
             return 0;
         }
         StatusWeights weights = instance.details().attributes().weights();

@@ -24,7 +24,14 @@ public enum PrivateField {
      * In the request for a watch: asks for a place in the queue of agents that catch up. The watch is created at once, a progress
      * notification is the admission, and the end of the stream gives the place back. The range must be empty, as for a lease.
      */
-    ADMISSION(1_005);
+    ADMISSION(1_005),
+    /**
+     * In the request for a watch: asks for notices about the agents of the instances in its range. In a response without a watcher, as
+     * text: the keys of instances whose agent is missing, one in a line.
+     */
+    AGENT_MISSING(1_006),
+    /** In such a response: the keys of instances whose agent has returned. */
+    AGENT_RETURNED(1_007);
 
     private final int number;
 

@@ -11,6 +11,7 @@ import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
@@ -54,7 +55,7 @@ record CheckDefinitions(ExternalServices external, Lookup table, Gate gate, Sema
                 services.add(view.name());
             }
         }
-        if (services.isEmpty() || table.isOutdated() || !reads.tryAcquire()) {
+        if (services.isEmpty() || table.freshness() != Freshness.CURRENT || !reads.tryAcquire()) {
             respond.accept(Map.of());
             return;
         }

@@ -22,6 +22,8 @@ import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.SnapshotIndex;
 import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.registry.table.TableSnapshot;
+import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.table.records.NotLoadedException;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
@@ -154,18 +156,18 @@ public final class Catalog {
 
     /**
      * Returns all services, as the same object while nothing changes; or only their version, see {@link Selection#paged}. Fails
-     * with {@link Lookup.NotLoadedException}.
+     * with {@link NotLoadedException}.
      */
     public Future<Selection> all() {
         if (!table.ready().succeeded()) {
-            return Future.failedFuture(new Lookup.NotLoadedException());
+            return Future.failedFuture(new NotLoadedException());
         }
         TableSnapshot snapshot = table.snapshot();
         if (snapshot.holdsAll() || table.hasAllFromDisk()) {
             return Future.succeededFuture(selections.of(snapshot));
         }
         String outage = table.storeFailure();
-        if (outage == null && table.isUnconfirmed()) {
+        if (outage == null && table.freshness().isAtBest(Freshness.OLD)) {
             outage = "no quorum responds";
         }
         return outage != null
@@ -181,7 +183,9 @@ public final class Catalog {
 
     /** Whether the table serves saved lists, which have some services but may lack others. */
     public boolean hasOnlySaved() {
-        return !isLocal() && table.isFromDisk() && !held().services().isEmpty();
+        return !isLocal()
+                && table.freshness() == Freshness.SAVED
+                && !held().services().isEmpty();
     }
 
     /** Like {@link #all}, but returns an incomplete list if the table {@link #hasOnlySaved}. The caller has to pass that mark on. */
@@ -235,7 +239,8 @@ public final class Catalog {
         scope.coversAll()
                 .map(all -> {
                     if (all) {
-                        forwarding.handle(request, table.isOutdated(), onRevoked.andThen(onForwarded), query);
+                        forwarding.handle(
+                                request, table.freshness() != Freshness.CURRENT, onRevoked.andThen(onForwarded), query);
                     } else {
                         query.run();
                     }
@@ -254,7 +259,8 @@ public final class Catalog {
      * While the store is away, these are the services that the table holds, so that a gateway can start.
      */
     public Future<Void> forEach(Consumer<List<ServiceView>> receiver) {
-        boolean onlyHeld = parent == null && !isLocal() && table.isOutdated() && table.heldServices() > 0;
+        boolean onlyHeld =
+                parent == null && !isLocal() && table.freshness() != Freshness.CURRENT && table.heldServices() > 0;
         Future<Selection> known = onlyHeld ? Future.succeededFuture(held()) : all();
         return known.compose(all -> all.paged()
                 ? scanWithFailovers(receiver)
@@ -288,7 +294,7 @@ public final class Catalog {
     /** Finds the first matches among all instances. */
     public Future<List<Instance>> search(InstanceSearch search) {
         if (!table.ready().succeeded()) {
-            return Future.failedFuture(new Lookup.NotLoadedException());
+            return Future.failedFuture(new NotLoadedException());
         }
         TableSnapshot snapshot = table.snapshot();
         return snapshot.holdsAll()

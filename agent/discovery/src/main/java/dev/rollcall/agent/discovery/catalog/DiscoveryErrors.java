@@ -8,6 +8,7 @@ import dev.rollcall.registry.local.UnknownServiceException;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.Targets;
+import dev.rollcall.registry.table.records.NotLoadedException;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +44,7 @@ public final class DiscoveryErrors {
 
         if (cause instanceof CatalogException
                 || cause instanceof Targets.LimitException
-                || cause instanceof Lookup.NotLoadedException) {
+                || cause instanceof NotLoadedException) {
             return 503;
         }
         if (cause instanceof InvalidServiceException || cause instanceof FilterException) {

@@ -11,6 +11,7 @@ import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
@@ -56,7 +57,7 @@ final class NodeSearch implements DnsCatalog {
 
     @Override
     public Future<List<Instance>> at(String address) {
-        if (catalog.isLocal() || table.isOutdated()) {
+        if (catalog.isLocal() || table.freshness() != Freshness.CURRENT) {
             return local.at(address);
         }
         return catalog.search(new InstanceSearch(InstanceSearch.By.ADDRESS, address))

@@ -10,6 +10,7 @@ import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -59,7 +60,7 @@ public record ZoneForecast(List<String> zones, int examined, List<ZoneLoss.Effec
         }
 
         public Future<ZoneForecast> run(AgentList.Listing agents) {
-            gapIf(table.isOutdated(), "the agent reaches no quorum, so its lists may be outdated");
+            gapIf(table.freshness() != Freshness.CURRENT, "the agent reaches no quorum, so its lists may be outdated");
             gapIf(agents.incomplete(), "the agent cannot list all agents, whose instances end with them");
             Future<Void> read = ReadScope.of(request).coversAll().compose(all -> {
                 gapIf(!all, "the user may not read all services");

@@ -7,8 +7,8 @@ import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.Rank;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.Ranks;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.ranks.Ranks;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -60,9 +60,9 @@ public record ZoneLoss(Set<String> zones, Set<String> agents) {
         Predicate<Instance> isSafe = one -> riskOf(one).isEmpty();
         Map<String, ServiceView> safeCopies = new HashMap<>(copies);
         safeCopies.replaceAll((site, view) -> only(view, isSafe));
-        ServiceView whole = Ranks.of(only(local, one -> true), rule, copies);
-        ServiceView reduced = Ranks.of(left, rule, copies);
-        ServiceView safe = Ranks.of(only(left, isSafe), rule, safeCopies);
+        ServiceView whole = only(local, one -> true).failingOver(rule, copies);
+        ServiceView reduced = left.failingOver(rule, copies);
+        ServiceView safe = only(left, isSafe).failingOver(rule, safeCopies);
 
         List<Effect> effects = new ArrayList<>();
         for (Target target : targets(local, rule)) {
@@ -108,7 +108,7 @@ public record ZoneLoss(Set<String> zones, Set<String> agents) {
                 .toList();
         Predicate<Instance> isUsable = one -> {
             ServiceView offer = copies.getOrDefault(one.site(), ranked).with(List.of(one));
-            return Ranks.rankOf(offer, ranked, target.tags()) == Rank.USABLE;
+            return offer.rankIn(ranked, target.tags()) == Rank.USABLE;
         };
         if (endpoints.stream().noneMatch(isUsable)) {
             return new Result(

@@ -7,6 +7,7 @@ import dev.rollcall.registry.local.UnknownServiceException;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Subscription;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.concurrent.TimeUnit;
@@ -47,7 +48,7 @@ record TableSync(LocalServices services, EndpointTable table) {
 
     /** Like {@link #await}, but fails with {@link RegistrationRefusedException}. */
     Future<Void> awaitAccepted(String service, String id) {
-        if (table.isOutdated()) {
+        if (table.freshness() != Freshness.CURRENT) {
             return Future.succeededFuture();
         }
         return services.awaitWritten(service, id, MAX_WAIT_MS)

@@ -16,6 +16,7 @@ import dev.rollcall.registry.local.Presence;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -96,7 +97,8 @@ public final class AgentListRoutes {
     /** Runs a task with the recorded agents, within the limit of lists. A list that cannot be read is empty and incomplete. */
     <T> Future<T> withAll(RoutingContext context, Function<Listing, Future<T>> task) {
         return ContextLoop.completeOn(context.vertx().getOrCreateContext(), turn())
-                .compose(admitted -> agents.read(null, table.isOutdated()).timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS))
+                .compose(admitted -> agents.read(null, table.freshness() != Freshness.CURRENT)
+                        .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS))
                 .otherwise(new Listing(List.of(), true))
                 .compose(task)
                 .andThen(ended -> endTurn());
@@ -124,7 +126,7 @@ public final class AgentListRoutes {
 
     private Future<Listing> read(@Nullable String service) {
         Future<JsonArray> known = members.get().otherwise(new JsonArray());
-        return agents.read(service, table.isOutdated())
+        return agents.read(service, table.freshness() != Freshness.CURRENT)
                 .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
                 .compose(stored -> self.current()
                         .compose(own -> known.map(rows -> new Listing(

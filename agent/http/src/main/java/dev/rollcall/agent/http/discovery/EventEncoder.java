@@ -2,6 +2,7 @@ package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.buffer.Buffer;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
@@ -47,8 +48,8 @@ final class EventEncoder<T> {
      */
     record Quality(long ageSeconds, boolean stale, boolean incomplete) {
         static Quality of(Lookup local, Lookup source, boolean incomplete) {
-            long ageSeconds = source.isOutdated() ? source.ageMs() / 1_000 : CURRENT;
-            return new Quality(ageSeconds, local.isOutdated(), incomplete);
+            long ageSeconds = source.freshness() != Freshness.CURRENT ? source.ageMs() / 1_000 : CURRENT;
+            return new Quality(ageSeconds, local.freshness() != Freshness.CURRENT, incomplete);
         }
 
         boolean isLike(Quality other) {

@@ -13,8 +13,8 @@ import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.records.NotLoadedException;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
@@ -38,7 +38,7 @@ public record SiteRoutes(EndpointTable table, Catalog catalog, KeyValue store, G
 
     private void show(RoutingContext context) {
         if (table.version() == null) {
-            throw new Lookup.NotLoadedException();
+            throw new NotLoadedException();
         }
         SiteDirectory sites = table.directory();
         ReadScope scope = ReadScope.of(ApiRequest.of(context));

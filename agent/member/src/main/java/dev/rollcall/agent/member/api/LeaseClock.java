@@ -1,6 +1,8 @@
 package dev.rollcall.agent.member.api;
 
 import io.vertx.core.Future;
+import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * Renews leases and reads their remaining TTL. Only the leader keeps this time; other members forward the request.
@@ -25,6 +27,12 @@ public interface LeaseClock {
 
     /** Tells the leader that agents wait at this member. The message is not repeated if it is lost. */
     void agentsWaiting();
+
+    /** Tells the leader that the holder of a lease has lost its connection to this member. */
+    void disconnected(long leaseId);
+
+    /** Sets the listener of the leader's notices: for each lease, whether its holder is missing. It runs on any thread. */
+    void onNotices(Consumer<Map<Long, Boolean>> listener);
 
     /** Result of {@link #remaining} for a lease that does not exist. */
     long UNKNOWN = Long.MIN_VALUE;

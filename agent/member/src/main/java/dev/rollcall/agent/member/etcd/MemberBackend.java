@@ -33,6 +33,7 @@ import dev.rollcall.agent.member.etcd.lease.KeepAliveStream;
 import dev.rollcall.agent.member.etcd.lease.LeaseService;
 import dev.rollcall.agent.member.etcd.maintenance.MaintenanceService;
 import dev.rollcall.agent.member.etcd.maintenance.SnapshotStream;
+import dev.rollcall.agent.member.etcd.watch.AgentNotice;
 import dev.rollcall.agent.member.etcd.watch.WatchHub;
 import dev.rollcall.agent.member.etcd.watch.WatchStream;
 import dev.rollcall.net.GrpcStatus;
@@ -128,6 +129,15 @@ public final class MemberBackend implements Backend, AutoCloseable {
         this.auth = authentication.service(shared);
         this.identities = new AccessService(shared, auth);
         this.unsubscribe = parts.committedLog().onPublished(this::published);
+        parts.leaseClock().onNotices(this::noticesReceived);
+    }
+
+    private void noticesReceived(Map<Long, Boolean> missingByLease) {
+        for (boolean missing : Set.copyOf(missingByLease.values())) {
+            AgentNotice notice =
+                    AgentNotice.of(missing, missingByLease, parts.store().leases());
+            loops.values().forEach(loop -> loop.watches().send(notice));
+        }
     }
 
     /** Runs on the apply thread. */

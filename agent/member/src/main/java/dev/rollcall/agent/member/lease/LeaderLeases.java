@@ -2,6 +2,7 @@ package dev.rollcall.agent.member.lease;
 
 import dev.rollcall.agent.member.api.LeaseClock;
 import dev.rollcall.agent.member.peer.message.LeaseRenewalBatch;
+import dev.rollcall.agent.member.peer.message.LeaseRenewalBatch.Kind;
 import dev.rollcall.agent.member.peer.message.LeaseRenewalBatch.Request;
 import dev.rollcall.agent.member.peer.message.LeaseRenewalResult;
 import dev.rollcall.raft.core.Role;
@@ -10,6 +11,7 @@ import dev.rollcall.storage.lease.LeaseExpiry;
 import dev.rollcall.storage.lease.Lessor;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
@@ -25,6 +27,7 @@ public final class LeaderLeases {
 
     private final Lessor lessor;
     private final ObjLongConsumer<byte[]> expirer;
+    private Consumer<Map<Long, Boolean>> onNotices = notices -> {};
     private List<Deferred> deferred = new ArrayList<>();
     /** Term in which this member is leader, even before its no-op is applied; 0 if it is not. */
     private long term;
@@ -57,6 +60,15 @@ public final class LeaderLeases {
         if (!due.isEmpty()) {
             expirer.accept(new LeaseExpiry(due).encode(), lessor.term());
         }
+        Map<Long, Boolean> notices = lessor.takeNotices();
+        if (!notices.isEmpty()) {
+            onNotices.accept(notices);
+        }
+    }
+
+    /** Sets the listener of {@link Lessor#takeNotices}, before the apply thread starts. */
+    public void onNotices(Consumer<Map<Long, Boolean>> listener) {
+        onNotices = listener;
     }
 
     public void expiryNotProposed() {
@@ -82,8 +94,12 @@ public final class LeaderLeases {
         long[] seconds = new long[batch.requests().size()];
         for (int i = 0; i < seconds.length; i++) {
             Request request = batch.requests().get(i);
-            seconds[i] = request.renew() ? lessor.renew(request.leaseId()) : remaining(request.leaseId());
-            if (request.renew() && seconds[i] == Lessor.EXPIRING) {
+            boolean renews = request.kind() == Kind.RENEW;
+            if (request.kind() == Kind.DISCONNECTED) {
+                lessor.disconnected(request.leaseId());
+            }
+            seconds[i] = renews ? lessor.renew(request.leaseId()) : remaining(request.leaseId());
+            if (renews && seconds[i] == Lessor.EXPIRING) {
                 return false;
             }
         }

@@ -10,6 +10,7 @@ import dev.rollcall.agent.member.consensus.RaftPort;
 import dev.rollcall.agent.member.peer.PeerCalls;
 import dev.rollcall.agent.member.peer.message.FrameType;
 import dev.rollcall.agent.member.peer.message.LeaseRenewalBatch;
+import dev.rollcall.agent.member.peer.message.LeaseRenewalBatch.Kind;
 import dev.rollcall.agent.member.peer.message.LeaseRenewalBatch.Request;
 import dev.rollcall.agent.member.peer.message.LeaseRenewalResult;
 import dev.rollcall.raft.core.Role;
@@ -18,6 +19,7 @@ import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -60,6 +62,7 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
     private final List<PendingRequest> retries = new ArrayList<>();
     private final CompletionBatch responses = new CompletionBatch();
     private long lastBatch;
+    private volatile Consumer<Map<Long, Boolean>> onNotices = notices -> {};
     private volatile boolean stopped;
 
     public LeaseRouter(
@@ -86,22 +89,40 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
 
     @Override
     public Future<Long> renew(long leaseId) {
-        return send(new Request(true, leaseId), false);
+        return send(new Request(Kind.RENEW, leaseId), false);
     }
 
     @Override
     public Future<Long> renewPeriodic(long leaseId) {
-        return send(new Request(true, leaseId), true);
+        return send(new Request(Kind.RENEW, leaseId), true);
     }
 
     @Override
     public Future<Long> remaining(long leaseId) {
-        return send(new Request(false, leaseId), false);
+        return send(new Request(Kind.REMAINING, leaseId), false);
     }
 
     @Override
     public void agentsWaiting() {
         raft.post(() -> route(List.of()));
+    }
+
+    /** It waits like a periodic renewal, so that it does not overtake the last one of that holder. */
+    @Override
+    public void disconnected(long leaseId) {
+        var unused = send(new Request(Kind.DISCONNECTED, leaseId), true);
+    }
+
+    @Override
+    public void onNotices(Consumer<Map<Long, Boolean>> listener) {
+        onNotices = listener;
+    }
+
+    /** Passes the notices of this leader to its own listener and to these members. Any thread. */
+    public void announce(Map<Long, Boolean> notices, Collection<Long> others) {
+        byte[] message = LeaseRenewalBatch.ofNotices(notices).encode();
+        others.forEach(member -> peers.call(member, FrameType.LEASE_RENEWALS, message));
+        onNotices.accept(notices);
     }
 
     private Future<Long> send(Request request, boolean mayWait) {
@@ -150,8 +171,13 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
         }
     }
 
-    /** Handles a batch from a peer that takes this member for the leader. */
+    /** Handles a batch from a peer that takes this member for the leader, or the notices of the leader. */
     public void batchReceived(long from, LeaseRenewalBatch batch) {
+        Map<Long, Boolean> notices = batch.notices();
+        if (!notices.isEmpty()) {
+            onNotices.accept(notices);
+            return;
+        }
         SoftState now = raft.softState();
         Consumer<LeaseRenewalResult> responder =
                 result -> peers.call(from, FrameType.LEASE_RENEWAL_RESULT, result.encode());

@@ -60,6 +60,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -356,6 +357,12 @@ public final class FakeMember extends IdleMemberInfo
     public void agentsWaiting() {
         longWaits.incrementAndGet();
     }
+
+    @Override
+    public void disconnected(long leaseId) {}
+
+    @Override
+    public void onNotices(Consumer<Map<Long, Boolean>> listener) {}
 
     @Override
     public Future<Long> remaining(long leaseId) {

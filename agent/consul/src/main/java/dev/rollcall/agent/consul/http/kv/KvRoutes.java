@@ -23,6 +23,7 @@ import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.TokenBackend;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
@@ -113,7 +114,10 @@ public final class KvRoutes {
         EtcdClient client = new EtcdClient(vertx, backend);
         Sessions sessions = new Sessions(client, node, agentSessions, creator);
         QueryRunner queries = new QueryRunner(
-                blockingQueries, watches, backend, () -> table.isOutdated() ? Math.max(1, table.ageMs()) : 0);
+                blockingQueries,
+                watches,
+                backend,
+                () -> table.freshness() != Freshness.CURRENT ? Math.max(1, table.ageMs()) : 0);
         KeyOperations keys = new KeyOperations(client, gate::isAuthenticationEnabled);
         BodyReader bodies = new BodyReader(memory, MAX_VALUE_BYTES);
         return new Handlers(

@@ -7,6 +7,8 @@ import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.Selection;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.table.records.NotLoadedException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.ext.web.RoutingContext;
@@ -39,8 +41,8 @@ public record HealthWatches(EndpointTable table, Catalog catalog) {
         Fallback fallback = context.remove(FALLBACK);
         if (fallback != null
                 && fallback.watches().mayAnswer()
-                && (cause instanceof Lookup.NotLoadedException
-                        || fallback.watches().table.isOutdated())) {
+                && (cause instanceof NotLoadedException
+                        || fallback.watches().table.freshness() != Freshness.CURRENT)) {
             fallback.fromHeld().run();
         } else {
             context.fail(cause);
@@ -64,7 +66,7 @@ public record HealthWatches(EndpointTable table, Catalog catalog) {
         }
         Runnable fromHeld = () -> runBriefly(context, ofHeld);
         Runnable withoutVoter = () -> TableQueries.read(context, awaitQuorumOrOutage(context), decided -> {
-            if ((table.isOutdated() && mayAnswer()) || (catalog.hasOnlySaved() && !isDenied())) {
+            if ((table.freshness() != Freshness.CURRENT && mayAnswer()) || (catalog.hasOnlySaved() && !isDenied())) {
                 fromHeld.run();
             } else {
                 context.put(FALLBACK, new Fallback(this, fromHeld));
@@ -89,8 +91,9 @@ public record HealthWatches(EndpointTable table, Catalog catalog) {
 
     /** The table notices a lost quorum after some seconds. A scan of the store that began until then would hang or fail. */
     private Future<Void> awaitQuorumOrOutage(RoutingContext context) {
-        BooleanSupplier needless =
-                () -> !mayAnswer() || table.isOutdated() || context.response().closed();
+        BooleanSupplier needless = () -> !mayAnswer()
+                || table.freshness() != Freshness.CURRENT
+                || context.response().closed();
         if (needless.getAsBoolean()) {
             return Future.succeededFuture();
         }
@@ -119,7 +122,7 @@ public record HealthWatches(EndpointTable table, Catalog catalog) {
     }
 
     private boolean knowsMoreThanVoters() {
-        return table.isUnconfirmed() && mayAnswer();
+        return table.freshness().isAtBest(Freshness.OLD) && mayAnswer();
     }
 
     private boolean mayAnswer() {

@@ -15,6 +15,7 @@ import dev.rollcall.agent.discovery.catalog.PagedList;
 import dev.rollcall.agent.discovery.catalog.filter.Expression;
 import dev.rollcall.agent.discovery.catalog.filter.Filter;
 import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
@@ -195,11 +196,12 @@ public record TableQueries(
 
     private <S extends Lookup.Result> void respond(
             RoutingContext context, Topic<S> topic, long known, Consumer<S> respond) {
-        boolean confirm = context.request().params().contains("consistent") && !lookup.isOutdated();
+        boolean confirm = context.request().params().contains("consistent") && lookup.freshness() == Freshness.CURRENT;
         Future<Void> confirmed =
                 confirm ? lookup.confirm().recover(cause -> Future.failedFuture(noLeader())) : Future.succeededFuture();
         read(context, confirmed.compose(quorum -> topic.read().get()), list -> {
-            if (!CommonParameters.accepts(context, lookup.isOutdated() ? Math.max(1, lookup.ageMs()) : 0)) {
+            if (!CommonParameters.accepts(
+                    context, lookup.freshness() != Freshness.CURRENT ? Math.max(1, lookup.ageMs()) : 0)) {
                 throw noLeader();
             }
             if (list instanceof Lookup.Found found) {
@@ -225,7 +227,7 @@ public record TableQueries(
     }
 
     private void setHeaders(RoutingContext context, long index) {
-        boolean outdated = lookup.isOutdated();
+        boolean outdated = lookup.freshness() != Freshness.CURRENT;
         // Clients reject responses beyond a maximum age, so the few seconds between two queries of the store are not
         // reported.
         ConsulResponse.setMeta(context, index, outdated ? lookup.ageMs() : 0, !outdated);

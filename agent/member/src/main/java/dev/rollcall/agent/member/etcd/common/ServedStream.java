@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 public abstract class ServedStream implements StreamCall {
     protected final StreamSink sink;
     private boolean ended;
+    private boolean endedByMember;
     private boolean awaitingWritable;
     private @Nullable Set<ServedStream> openStreams;
 
@@ -69,9 +70,15 @@ public abstract class ServedStream implements StreamCall {
     /** Releases all resources and ends the stream, with an error or without. Has no effect on an ended stream. */
     public final void end(@Nullable EtcdException error) {
         if (!ended) {
+            endedByMember = true;
             cancel();
             sink.end(error);
         }
+    }
+
+    /** Whether the client has cancelled the stream, or has lost its connection. */
+    protected final boolean endedByClient() {
+        return ended && !endedByMember;
     }
 
     /** Whether the client or this member has ended the stream. */

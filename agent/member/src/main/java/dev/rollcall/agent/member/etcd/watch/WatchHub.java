@@ -5,6 +5,7 @@ import dev.rollcall.agent.member.etcd.common.ReadWorkers;
 import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.mvcc.RevisionEvents;
 import dev.rollcall.storage.mvcc.RevisionFeed;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -71,6 +73,27 @@ public final class WatchHub {
     /** Checks the access of all watchers again, because users or permissions have changed. Any thread. */
     public void authChanged() {
         loop.execute(() -> List.copyOf(streams).forEach(WatchStream::checkAccess));
+    }
+
+    /** Sends each stream the keys of a notice that it watches, if it has asked for notices. Any thread. */
+    public void send(AgentNotice notice) {
+        try {
+            loop.execute(() -> {
+                Map<WatchStream, Set<String>> byStream = new LinkedHashMap<>();
+                for (byte[] key : notice.keys()) {
+                    String text = new String(key, StandardCharsets.UTF_8);
+                    synced.forEachRangeWith(key, watcher -> {
+                        if (watcher.wantsNotices) {
+                            byStream.computeIfAbsent(watcher.stream, first -> new LinkedHashSet<>())
+                                    .add(text);
+                        }
+                    });
+                }
+                byStream.forEach((stream, keys) -> stream.sendNotice(notice.missing(), keys));
+            });
+        } catch (RejectedExecutionException terminated) {
+            // The streams have ended with their event loop.
+        }
     }
 
     void opened(WatchStream stream) {

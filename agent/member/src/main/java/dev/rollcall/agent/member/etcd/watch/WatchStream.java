@@ -20,8 +20,10 @@ import dev.rollcall.storage.api.WatchRequest;
 import dev.rollcall.storage.api.WatchResponse;
 import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.Principal;
+import dev.rollcall.storage.auth.RequestAccess;
 import dev.rollcall.storage.mvcc.KeyInterval;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -411,6 +413,24 @@ public final class WatchStream extends ServedStream {
         return watcher.state == Watcher.State.SYNCED ? ofEvents : hub.published();
     }
 
+    /** Sends a notice about the agent of these instances. A client that does not read misses it. */
+    void sendNotice(boolean missing, Collection<String> keys) {
+        if (writable()) {
+            PrivateField field = missing ? PrivateField.AGENT_MISSING : PrivateField.AGENT_RETURNED;
+            sendControl(response(hub.published(), NO_WATCHER).setUnknownFields(field.with(String.join("\n", keys))));
+        }
+    }
+
+    /** An agent watches each of its leases for as long as it holds it, so the end of such a watch is the first sign of its death. */
+    private void reportDisconnected(Watcher watcher) {
+        try {
+            new RequestAccess(access.state(), watcher.user, shared.store().leases()).checkLeaseRenewal(watcher.lease);
+            shared.member().leaseClock().disconnected(watcher.lease);
+        } catch (EtcdException denied) {
+            // The client is not the holder.
+        }
+    }
+
     /** Whether the client is ready for events. */
     boolean writable() {
         return !ended() && sink.writable();
@@ -441,6 +461,9 @@ public final class WatchStream extends ServedStream {
     @Override
     protected void release() {
         hub.closed(this);
+        if (endedByClient()) {
+            watchers.values().stream().filter(watcher -> watcher.lease != 0).forEach(this::reportDisconnected);
+        }
         watchers.values().forEach(hub::remove);
         watchers.values().forEach(this::unregister);
         openStreams.watchStreams.decrement();

@@ -38,6 +38,8 @@ final class Watcher {
     final boolean fragment;
     /** Whether the client requested periodic progress notifications. */
     final boolean notifyProgress;
+    /** See {@link PrivateField#AGENT_MISSING}. */
+    final boolean wantsNotices;
 
     private final boolean puts;
     private final boolean deletes;
@@ -64,6 +66,7 @@ final class Watcher {
         this.withPrevious = request.getPrevKv();
         this.fragment = request.getFragment();
         this.notifyProgress = request.getProgressNotify();
+        this.wantsNotices = PrivateField.AGENT_MISSING.isIn(request);
     }
 
     static long leaseOf(WatchCreateRequest request, KeyInterval range) {

@@ -86,6 +86,11 @@ final class WatcherIndex {
         }
     }
 
+    /** Calls the consumer with every watcher of a range that contains the key. The consumer must not change the index. */
+    void forEachRangeWith(byte[] key, Consumer<Watcher> consumer) {
+        ranges.forEachContaining(key, consumer);
+    }
+
     /** Returns a copy of all watchers. */
     List<Watcher> all() {
         List<Watcher> all = new ArrayList<>(size.get());

@@ -2,10 +2,12 @@ package dev.rollcall.agent.member.peer.message;
 
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
- * A batch of lease renewals and TTL requests for the leader.
+ * A batch of lease renewals and TTL requests for the leader, or of its notices about missing agents.
  *
  * @param batchId chosen by the sender, repeated in the result
  * @param requests requests in order. A batch without any says that agents wait at the sender; earlier releases ignore that
@@ -14,17 +16,44 @@ public record LeaseRenewalBatch(long batchId, List<Request> requests) {
     /** Limit of requests in a batch. */
     public static final int MAX = 4_096;
 
-    /**
-     * One request.
-     *
-     * @param renew true to renew the lease, false to read its remaining time
-     */
-    public record Request(boolean renew, long leaseId) {}
+    private static final List<Kind> KINDS = List.of(Kind.values());
+
+    /** What a request is about. The positions are part of the wire format, and earlier releases take the last three for the first. */
+    public enum Kind {
+        REMAINING,
+        RENEW,
+        /** The holder has lost its connection to the sender. */
+        DISCONNECTED,
+        /** A notice of the leader, without a response: the holder is missing. */
+        MISSING,
+        /** A notice of the leader, without a response: the holder has renewed the lease again. */
+        RETURNED
+    }
+
+    /** One request. */
+    public record Request(Kind kind, long leaseId) {}
+
+    /** @param missingByLease whether the holder of each lease is missing */
+    public static LeaseRenewalBatch ofNotices(Map<Long, Boolean> missingByLease) {
+        List<Request> notices = new ArrayList<>();
+        missingByLease.forEach(
+                (lease, missing) -> notices.add(new Request(missing ? Kind.MISSING : Kind.RETURNED, lease)));
+        return new LeaseRenewalBatch(0, notices);
+    }
+
+    /** Returns the argument of {@link #ofNotices}; empty for a batch of requests. */
+    public Map<Long, Boolean> notices() {
+        Map<Long, Boolean> missingByLease = new LinkedHashMap<>();
+        requests.stream()
+                .filter(request -> request.kind() == Kind.MISSING || request.kind() == Kind.RETURNED)
+                .forEach(notice -> missingByLease.put(notice.leaseId(), notice.kind() == Kind.MISSING));
+        return missingByLease;
+    }
 
     public byte[] encode() {
         Buffer out = Buffer.buffer(8 + 9 * requests.size()).appendLong(batchId);
         for (Request request : requests) {
-            out.appendByte((byte) (request.renew() ? 1 : 0)).appendLong(request.leaseId());
+            out.appendByte((byte) KINDS.indexOf(request.kind())).appendLong(request.leaseId());
         }
         return out.getBytes();
     }
@@ -33,7 +62,8 @@ public record LeaseRenewalBatch(long batchId, List<Request> requests) {
     public static LeaseRenewalBatch decode(Buffer in) {
         List<Request> requests = new ArrayList<>();
         for (int at = 8; at + 9 <= in.length(); at += 9) {
-            requests.add(new Request(in.getByte(at) == 1, in.getLong(at + 1)));
+            int code = in.getUnsignedByte(at);
+            requests.add(new Request(code < KINDS.size() ? KINDS.get(code) : Kind.REMAINING, in.getLong(at + 1)));
         }
         return new LeaseRenewalBatch(in.getLong(0), requests);
     }

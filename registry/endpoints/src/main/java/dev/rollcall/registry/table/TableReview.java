@@ -1,0 +1,185 @@
+package dev.rollcall.registry.table;
+
+import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.table.corrections.Corrections;
+import dev.rollcall.registry.table.corrections.MassLossProtection;
+import dev.rollcall.registry.table.corrections.ProbeRound;
+import dev.rollcall.registry.table.corrections.Prober;
+import dev.rollcall.registry.table.corrections.UnconfirmedRecords;
+import dev.rollcall.registry.table.records.Freshness;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the {@link ProbeRound}s of a table and of its copies of other sites, and publishes the lists that they change. Confined to their loop.
+ *
+ * <p>A review runs every second while anything is unconfirmed. Otherwise it runs only when the table would become old, and finds nothing
+ * to do.
+ */
+final class TableReview {
+    private static final long INTERVAL_MS = 1_000;
+
+    /** Results within this time change a list once. It is the longer one while many endpoints are probed. */
+    private static final long MIN_BATCH_MS = 10;
+
+    private static final long MAX_BATCH_MS = 100;
+
+    final TableReport report = new TableReport();
+
+    private final EndpointTable local;
+    private final MassLossProtection protection;
+    private final EventLoopExecutor loop;
+    private final @Nullable Prober prober;
+    private final @Nullable ProbeRound round;
+    private long agents;
+    private long timer = -1;
+    private long dueMs = Long.MAX_VALUE;
+    private boolean closed;
+
+    /**
+     * A table at the time of a review.
+     *
+     * @param site empty for the local table
+     */
+    record Reviewed(String site, EndpointTable table, ProbeRound.Source source) {
+        /** @param alsoUsed the services that are used in other ways than {@link EndpointTable#used} */
+        static Reviewed of(String site, EndpointTable table, Doubt.Reason reason, Supplier<Stream<String>> alsoUsed) {
+            Corrections corrections = table.model.corrections;
+            UnconfirmedRecords records = corrections.unconfirmed();
+            boolean confirmed = reason == Doubt.Reason.NONE;
+            // What the end of an outage leaves unconfirmed is decided after this, and has results.
+            Set<String> probed = records.services();
+            Set<String> used = confirmed && records.isEmpty()
+                    ? Set.of()
+                    : Stream.concat(table.used(), alsoUsed.get())
+                            .filter(service -> !confirmed || records.concerns(service) || probed.contains(service))
+                            .collect(Collectors.toSet());
+            return new Reviewed(
+                    site, table, new ProbeRound.Source(corrections, reason, confirmed ? 0 : table.ageMs(), used));
+        }
+
+        UnconfirmedRecords records() {
+            return source.table().unconfirmed();
+        }
+    }
+
+    /** @param newProbes null if nothing may be probed */
+    TableReview(
+            EndpointTable local,
+            MassLossProtection protection,
+            @Nullable Function<EventLoopExecutor, Probes> newProbes,
+            long probeIntervalMs) {
+        this.local = local;
+        this.protection = protection;
+        this.loop = local.loop;
+        this.prober = newProbes == null ? null : new Prober(loop, newProbes, probeIntervalMs, this::probed);
+        this.round = prober == null ? null : new ProbeRound(prober, loop.random());
+    }
+
+    /** Thread-safe. */
+    long probes() {
+        return prober == null ? 0 : prober.started();
+    }
+
+    /** Asks the store for its notices of missing agents, unless no probe could follow them. */
+    void start() {
+        if (prober != null && !closed && !local.isOfAnotherSite()) {
+            local.store.onMissingAgents((keys, missing) -> loop.run(() -> agentsMissing(keys, missing)));
+        }
+    }
+
+    private void agentsMissing(List<String> keys, boolean missing) {
+        UnconfirmedRecords records = local.model.corrections.unconfirmed();
+        for (String key : keys) {
+            if (!closed && records.agentMissing(key, missing, loop.monotonicMs())) {
+                runSoon();
+            }
+        }
+    }
+
+    void runSoon() {
+        runWithin(Math.min(MAX_BATCH_MS, MIN_BATCH_MS + (prober == null ? 0 : prober.addresses())));
+    }
+
+    void close() {
+        closed = true;
+        loop.cancel(timer);
+        if (prober != null) {
+            prober.close();
+        }
+    }
+
+    private void runWithin(long delayMs) {
+        if (!closed && loop.monotonicMs() + delayMs < dueMs) {
+            loop.cancel(timer);
+            dueMs = loop.monotonicMs() + delayMs;
+            timer = loop.after(delayMs, this::run);
+        }
+    }
+
+    private Reviewed ofLocal(Freshness freshness) {
+        Set<String> withSuspects = local.model.corrections.unconfirmed().servicesWithSuspects();
+        if (local.isOfAnotherSite()) {
+            // A whole site uses what its importer holds. After a loss of the link, its own agents probe.
+            var source = new ProbeRound.Source(local.model.corrections, Doubt.Reason.NONE, 0, Set.copyOf(withSuspects));
+            return new Reviewed(protection.site(), local, source);
+        }
+        Doubt.Reason reason = switch (freshness) {
+            case CURRENT, INTERRUPTED -> Doubt.Reason.NONE;
+            case OLD, STALE -> Doubt.Reason.NO_STORE;
+            case SAVED -> Doubt.Reason.SAVED;
+        };
+        return Reviewed.of("", local, reason, () -> withSuspects.stream().filter(local.model::isLookedUp));
+    }
+
+    private void run() {
+        dueMs = Long.MAX_VALUE;
+        long nowMs = loop.monotonicMs();
+        Freshness freshness = local.freshness();
+        Reviewed own = ofLocal(freshness);
+        List<Reviewed> tables =
+                new ArrayList<>(local.sites().reviewed(own.source().reason()));
+        // The copies come first, so that a list fails over only to endpoints whose results it has.
+        tables.add(own);
+        // Members that survive an outage count only the agents that still reach them.
+        agents = Math.max(local.fleetSize(), freshness == Freshness.CURRENT ? 0 : agents);
+        if (freshness == Freshness.OLD || freshness == Freshness.SAVED) {
+            protection.awaitOthersUntil(nowMs + INTERVAL_MS + new Crowd(agents).returnMs());
+        }
+        List<ProbeRound.Source> sources = tables.stream().map(Reviewed::source).toList();
+        ProbeRound.begin(sources, nowMs);
+        if (round != null) {
+            round.run(sources, service -> local.directory().users().of(service, agents), local.maxBytes(), nowMs);
+        }
+        for (Reviewed reviewed : tables) {
+            reviewed.table().uses().advance(nowMs);
+            reviewed.table().refresh(reviewed.records().takeChanged());
+        }
+        report.update(tables, nowMs);
+        boolean calm = !report.isPending()
+                && tables.stream().allMatch(reviewed -> reviewed.records().isEmpty());
+        long untilOldMs = Freshness.OLD_AFTER_MS + 1 - local.ageMs();
+        runWithin(calm && untilOldMs > 0 ? untilOldMs : INTERVAL_MS);
+    }
+
+    private void probed(String address, Outcome outcome, boolean changed) {
+        // Without the store, a failure may be this agent's own. The suspect then stays as the last resort.
+        if (outcome == Outcome.PASS || local.freshness() == Freshness.CURRENT) {
+            protection.probed(address, outcome, loop.monotonicMs());
+            local.suspectsChanged();
+        }
+        if (changed) {
+            runSoon();
+        }
+    }
+}

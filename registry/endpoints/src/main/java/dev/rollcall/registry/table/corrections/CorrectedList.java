@@ -1,0 +1,17 @@
+package dev.rollcall.registry.table.corrections;
+
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceRules;
+import java.util.List;
+
+/**
+ * The instances of a service at one site, with what this agent knows beyond their records.
+ *
+ * @param instances stored ones in any status, and suspects, sorted by id. Each unconfirmed one has its {@link Doubt}
+ */
+public record CorrectedList(List<Instance> instances, ServiceRules rules) {
+    /** Returns the list of other instances under the same rules. */
+    public CorrectedList with(List<Instance> others) {
+        return new CorrectedList(others, rules);
+    }
+}

@@ -1,0 +1,123 @@
+package dev.rollcall.registry.table.corrections;
+
+import dev.rollcall.common.store.KeyMirror;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.table.records.StoredLists;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Removes the suspects of a table of single services whose address belongs to a service that the table does not hold. While there are
+ * suspects, it lists and watches all records, and keeps none. Confined to the table's loop.
+ */
+final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load<Change> {
+    /** A store cannot send the whole registry to each of many agents, so these skip the list and watch only this many changes. */
+    private static final int MAX_CHANGES_AMONG_MANY = 2_000;
+    /** An agent that returns writes all its instances at one address within this time. */
+    private static final long RETURN_MS = 1_000;
+    /** Leases expire one after the other, and each new suspect needs a list. */
+    private static final long LIST_PAUSE_NANOS = 2_000_000_000L;
+
+    private final KeyValue store;
+    private final StoredLists lists;
+    private final Runnable onChange;
+    private final EventLoopExecutor loop;
+    private final MassLossProtection protection;
+
+    private @Nullable KeyMirror<Change> mirror;
+    /** The revision at which the suspects appeared that no list has covered yet; 0 if there are none. */
+    private long unlistedRevision;
+
+    private long lossRevision;
+    private long remainingChanges;
+    private long listedNanos;
+    private boolean listing;
+
+    TakenAddresses(EventLoopExecutor loop, KeyValue store, Corrections corrections, Runnable onChange) {
+        this.loop = loop;
+        this.store = store;
+        this.lists = corrections.stored;
+        this.protection = corrections.protection;
+        this.onChange = onChange;
+    }
+
+    /** Called after each change of the table, and each second while it has losses. */
+    void follow(boolean newSuspects) {
+        if (lists.holdsAll() || !protection.hasSuspects()) {
+            close();
+            return;
+        }
+        if (unlistedRevision == 0 && (newSuspects || mirror == null)) {
+            unlistedRevision = lists.revision();
+        }
+        boolean rested = !listing && loop.nanoTime() - listedNanos > LIST_PAUSE_NANOS;
+        if (mirror == null || (unlistedRevision != 0 && rested)) {
+            restart();
+        }
+    }
+
+    private void restart() {
+        lossRevision = unlistedRevision;
+        close();
+        listing = store.pacing().crowd().isSmall();
+        listedNanos = loop.nanoTime();
+        remainingChanges = listing ? Long.MAX_VALUE : MAX_CHANGES_AMONG_MANY;
+        StoreSource source = StoreSource.ofPrefix(store, InstanceRecord.INSTANCES);
+        mirror = listing
+                ? KeyMirror.ofRange(loop, source, this, () -> this)
+                : KeyMirror.ofChanges(loop, source, this, lossRevision);
+        mirror.start();
+    }
+
+    void close() {
+        unlistedRevision = 0;
+        if (mirror != null) {
+            mirror.close();
+            mirror = null;
+        }
+    }
+
+    @Override
+    public void add(List<Change> page) {
+        page.stream().filter(change -> !change.deleted()).forEach(change -> compare(change.pair()));
+        onChange.run();
+    }
+
+    @Override
+    public void complete(long revision) {
+        listing = false;
+        listedNanos = loop.nanoTime();
+    }
+
+    @Override
+    public void changed(long revision, List<Change> changes) {
+        add(changes);
+        remainingChanges -= changes.size();
+        if (remainingChanges < 0 && mirror != null) {
+            mirror.close();
+        }
+    }
+
+    private void compare(Pair pair) {
+        Instance other = InstanceRecord.decodeOrNull(pair.key(), pair.value());
+        if (other == null || lists.holds(other.service())) {
+            return;
+        }
+        String address = other.hostPort();
+        boolean ofSameAgent = protection.addressTaken(
+                address, lost -> !lost.agent().id().equals(other.agent().id()), loop.monotonicMs());
+        // An older record of the same agent has shared the port with the lost instance.
+        if (ofSameAgent && pair.createRevision() > lossRevision) {
+            loop.after(RETURN_MS, () -> {
+                protection.addressTaken(address, lost -> !protection.isStored(lost), loop.monotonicMs());
+                onChange.run();
+            });
+        }
+    }
+}

@@ -1,0 +1,299 @@
+package dev.rollcall.registry.table.corrections;
+
+import dev.rollcall.common.crowd.MissingAgents;
+import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Failure;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.InstanceOrigin;
+import dev.rollcall.registry.model.Rank;
+import dev.rollcall.registry.model.Split;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.table.records.RecordReader.InstanceName;
+import dev.rollcall.registry.table.records.StoredLists;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Knows which records of one table are unconfirmed, and gives each its {@link Doubt}: the reason, and the result of its probes. A {@link
+ * ProbeRound} keeps it up to date. Has no I/O, and is confined to one thread.
+ *
+ * <p>Only the lists that have {@link ProbeResults} are marked for a missing agent or for a reason of the whole table. So a service that no
+ * client uses costs nothing.
+ */
+public final class UnconfirmedRecords {
+    private static final int MAX_MISSING = 10_000;
+
+    /** By service. */
+    final Map<String, ProbeResults> results = new HashMap<>();
+
+    /** The instances of this agent whose status the store lacks, by service and id. */
+    private final Map<String, Map<String, Instance>> own = new HashMap<>();
+
+    /** The instances whose agent is missing, by service and id. */
+    private final Map<String, Map<String, Missing>> missing = new HashMap<>();
+
+    private final Set<String> withSuspects = new HashSet<>();
+    /** The services whose marks have changed since the last {@link #takeChanged}. */
+    private final Set<String> changed = new HashSet<>();
+
+    private final StoredLists stored;
+    /** Why the whole table is unconfirmed. */
+    private Doubt.Reason ofTable = Doubt.Reason.NONE;
+
+    private int missingCount;
+
+    /** @param agent the run that is missing. The record of a later one is confirmed */
+    private record Missing(AgentIdentity agent, long untilMs) {}
+
+    UnconfirmedRecords(StoredLists stored) {
+        this.stored = stored;
+    }
+
+    public Set<String> servicesWithSuspects() {
+        return withSuspects;
+    }
+
+    /** Whether a service has unconfirmed endpoints also while the table is current. */
+    public boolean concerns(String service) {
+        return withSuspects.contains(service) || missing.containsKey(service);
+    }
+
+    /** Returns the services that are probed, or that have suspects or an overruled record. */
+    public Set<String> services() {
+        Set<String> all = new HashSet<>(results.keySet());
+        all.addAll(own.keySet());
+        all.addAll(withSuspects);
+        return all;
+    }
+
+    public boolean isEmpty() {
+        return ofTable == Doubt.Reason.NONE
+                && withSuspects.isEmpty()
+                && own.isEmpty()
+                && missing.isEmpty()
+                && results.isEmpty();
+    }
+
+    /** Returns the services whose lists have to be marked again. */
+    public Set<String> takeChanged() {
+        Set<String> taken = Set.copyOf(changed);
+        changed.clear();
+        return taken;
+    }
+
+    void changed(String service) {
+        changed.add(service);
+    }
+
+    /** Applies a notice of the voters about the record with this key. Returns whether the table has that record. */
+    public boolean agentMissing(String key, boolean isMissing, long nowMs) {
+        Instance instance = storedAt(key);
+        if (instance != null) {
+            setMissing(instance, isMissing ? nowMs + MissingAgents.NOTICE_MS : nowMs);
+        }
+        return instance != null;
+    }
+
+    private @Nullable Instance storedAt(String key) {
+        InstanceName name = InstanceName.of(key);
+        return name == null ? null : stored.instance(name.service(), name.id());
+    }
+
+    private void setMissing(Instance instance, long untilMs) {
+        Map<String, Missing> byId = missing.computeIfAbsent(instance.service(), first -> new HashMap<>());
+        if (missingCount < MAX_MISSING || byId.containsKey(instance.id())) {
+            missingCount += byId.put(instance.id(), new Missing(instance.agent(), untilMs)) == null ? 1 : 0;
+            changed.add(instance.service());
+        }
+    }
+
+    /**
+     * Takes an endpoint for dead whose record is older than what this agent knows. Its lease has a new TTL, which confirms nothing, so
+     * its agent counts as missing until the voters can tell.
+     */
+    void presumeDead(Instance instance, long nowMs) {
+        if (missingCount < MAX_MISSING) {
+            setMissing(instance, nowMs + MissingAgents.NOTICE_MS);
+            results.computeIfAbsent(instance.service(), first -> new ProbeResults())
+                    .presumeDead(instance);
+        }
+    }
+
+    /** Takes the endpoint with this key for dead, because it was {@link #unreachable} in an earlier run of the agent. */
+    public void presumeDead(String key, long nowMs) {
+        Instance instance = storedAt(key);
+        if (instance != null) {
+            presumeDead(instance, nowMs);
+        }
+    }
+
+    /** Returns the stored instances whose last probe has failed. */
+    public Stream<Instance> unreachable() {
+        return results.entrySet().stream()
+                .flatMap(service -> stored.instances(service.getKey()).stream()
+                        .filter(instance -> service.getValue().of(instance).hasFailed()));
+    }
+
+    /** Sets why the whole table is unconfirmed, and ends the notices whose time is over. */
+    void update(Doubt.Reason next, long nowMs) {
+        if (next != ofTable) {
+            changed.addAll(results.keySet());
+            if (next == Doubt.Reason.NONE) {
+                // A new leader extends all leases, also those of the agents that have died in the outage.
+                unreachable()
+                        .filter(instance -> instance.site().isEmpty())
+                        .toList()
+                        .forEach(instance -> setMissing(instance, nowMs + MissingAgents.NOTICE_MS));
+            }
+            ofTable = next;
+        }
+        missing.forEach((service, byId) -> {
+            int before = byId.size();
+            if (byId.values().removeIf(notice -> notice.untilMs() <= nowMs)) {
+                missingCount -= before - byId.size();
+                changed.add(service);
+            }
+        });
+        missing.values().removeIf(Map::isEmpty);
+    }
+
+    /**
+     * Lets the status and the tags of an instance of this agent outrank its stored record, until that agrees. Returns whether the list of
+     * its service has to be marked again.
+     *
+     * @param written whether the store has them, so that they only replace those of an earlier call
+     */
+    public boolean overrule(Instance latest, boolean written) {
+        boolean known = own.getOrDefault(latest.service(), Map.of()).containsKey(latest.id());
+        if (written && !known) {
+            return false;
+        }
+        Map<String, Instance> byId = own.computeIfAbsent(latest.service(), name -> new HashMap<>());
+        return !latest.equals(byId.put(latest.id(), latest));
+    }
+
+    /** Forgets the instances of this agent that overrule no record. */
+    void forgetAgreed(Function<String, List<Instance>> listed) {
+        own.forEach((service, byId) -> {
+            // During an outage, a list that is loaded later can still have the old record.
+            if (stored.holds(service) || ofTable == Doubt.Reason.NONE) {
+                byId.keySet()
+                        .retainAll(listed.apply(service).stream()
+                                .filter(this::isOverruled)
+                                .map(Instance::id)
+                                .collect(Collectors.toSet()));
+            }
+        });
+        own.values().removeIf(Map::isEmpty);
+    }
+
+    /** Returns the stored instances and the suspects of a service with their doubts. */
+    List<Instance> mark(String service, List<Instance> instances) {
+        if (instances.stream().anyMatch(one -> one.status() == Status.SUSPECT)) {
+            withSuspects.add(service);
+        } else {
+            withSuspects.remove(service);
+        }
+        boolean probed = results.containsKey(service);
+        if (!probed && !withSuspects.contains(service) && !own.containsKey(service)) {
+            return instances;
+        }
+        return instances.stream()
+                .map(one -> mark(one, probed || one.status() == Status.SUSPECT ? reasonOf(one) : Doubt.Reason.NONE))
+                .toList();
+    }
+
+    /** Returns the copies of a site whose link is lost. Their ranks depend on that also before a client uses the service. */
+    public List<Instance> ofLostLink(String service, List<Instance> copies) {
+        return ofTable == Doubt.Reason.LINK_LOST && results.containsKey(service)
+                ? copies
+                : copies.stream().map(one -> mark(one, Doubt.Reason.LINK_LOST)).toList();
+    }
+
+    /** Whether two lists differ only in doubts that change no {@link Rank}. */
+    public static boolean haveSameEffect(List<Instance> first, List<Instance> second) {
+        IntPredicate same = at -> {
+            Instance one = first.get(at);
+            Instance other = second.get(at);
+            return one.equals(other)
+                    || (Rank.of(one, Split.NONE) == Rank.of(other, Split.NONE)
+                            && other.equals(one.withDetails(
+                                    one.details().withDoubt(other.details().doubt()))));
+        };
+        return first.size() == second.size() && IntStream.range(0, first.size()).allMatch(same);
+    }
+
+    /** Whether an instance gets traffic, or may get it under the rule that keeps failing ones. */
+    boolean mayGetTraffic(Instance instance) {
+        return instance.isEndpoint()
+                || (instance.details().failure() != Failure.NONE
+                        && stored.rules(instance.service()).protectBelow() > 0);
+    }
+
+    /** Returns why the record of an instance is unconfirmed. */
+    Doubt.Reason reasonOf(Instance instance) {
+        if (instance.status() == Status.SUSPECT) {
+            boolean lostLink = ofTable == Doubt.Reason.LINK_LOST && results.containsKey(instance.service());
+            return lostLink ? Doubt.Reason.LINK_LOST : Doubt.Reason.LEASE_EXPIRED;
+        }
+        Missing notice = missing.getOrDefault(instance.service(), Map.of()).get(instance.id());
+        boolean isMissing = notice != null && notice.agent().equals(instance.agent());
+        return ofTable == Doubt.Reason.NONE && isMissing ? Doubt.Reason.AGENT_MISSING : ofTable;
+    }
+
+    private Instance mark(Instance listed, Doubt.Reason why) {
+        if (isOverruled(listed)) {
+            Instance latest = Objects.requireNonNull(ownLike(listed));
+            InstanceDetails details = listed.details()
+                    .withChecks(latest.details().checks())
+                    .withReason(latest.details().reason())
+                    .withFailure(latest.details().failure())
+                    .withDoubt(new Doubt(Doubt.Reason.OWN_CHECK, Doubt.Reach.UNKNOWN));
+            return listed.toBuilder()
+                    .status(latest.status())
+                    .tags(latest.tags())
+                    .details(details)
+                    .build();
+        }
+        if (why == Doubt.Reason.NONE || !mayGetTraffic(listed)) {
+            return listed;
+        }
+        ProbeResults probed = results.get(listed.service());
+        Doubt doubt = new Doubt(why, probed == null ? Doubt.Reach.UNKNOWN : probed.of(listed));
+        return doubt.equals(listed.details().doubt())
+                ? listed
+                : listed.withDetails(listed.details().withDoubt(doubt));
+    }
+
+    private @Nullable Instance ownLike(Instance listed) {
+        return own.getOrDefault(listed.service(), Map.of()).get(listed.id());
+    }
+
+    private boolean isOverruled(Instance listed) {
+        Instance latest = ownLike(listed);
+        if (latest == null) {
+            return false;
+        }
+        boolean isOwn = listed.details().origin() == InstanceOrigin.AGENT
+                && latest.agent().owns(listed.agent())
+                && latest.hostPort().equals(listed.hostPort());
+        boolean differs = listed.status() == Status.SUSPECT
+                ? latest.status() == Status.CRITICAL || latest.status() == Status.DRAINING
+                : latest.status() != listed.status()
+                        || !latest.tags().equals(listed.tags())
+                        || latest.details().failure() != listed.details().failure();
+        return isOwn && differs;
+    }
+}

@@ -1,0 +1,53 @@
+package dev.rollcall.registry.table.ranks;
+
+import dev.rollcall.registry.model.Failure;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.table.corrections.CorrectedList;
+
+/** Applies {@link ServiceRules#protectBelow}: when too many checks fail at once, their cause is probably one that all instances share. */
+public final class KeptInstances {
+    private KeptInstances() {}
+
+    /**
+     * Returns a list in which the failing instances with an open port are {@link Failure#KEPT}, if too few others pass. Instances that
+     * start or drain do not count.
+     */
+    public static CorrectedList in(CorrectedList list) {
+        int percent = list.rules().protectBelow();
+        if (percent == 0) {
+            return list;
+        }
+        long counted = list.instances().stream()
+                .filter(one -> one.status() != Status.STARTING && one.status() != Status.DRAINING)
+                .count();
+        long passing = list.instances().stream()
+                .filter(one -> one.status().getsTraffic() && isReachable(one))
+                .count();
+        if (100 * passing >= percent * counted) {
+            return list;
+        }
+        return list.with(list.instances().stream()
+                .map(one -> isReachable(one) ? change(one, Failure.PORT_OPEN, Failure.KEPT) : one)
+                .toList());
+    }
+
+    /** Returns the list as it was before {@link #in}. */
+    static CorrectedList without(CorrectedList list) {
+        return list.rules().protectBelow() == 0
+                ? list
+                : list.with(list.instances().stream()
+                        .map(one -> change(one, Failure.KEPT, Failure.PORT_OPEN))
+                        .toList());
+    }
+
+    private static boolean isReachable(Instance instance) {
+        return !instance.details().doubt().reach().hasFailed();
+    }
+
+    private static Instance change(Instance instance, Failure from, Failure to) {
+        return instance.details().failure() == from
+                ? instance.withDetails(instance.details().withFailure(to))
+                : instance;
+    }
+}

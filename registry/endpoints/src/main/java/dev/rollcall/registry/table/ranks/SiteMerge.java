@@ -1,0 +1,60 @@
+package dev.rollcall.registry.table.ranks;
+
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.SiteCopy;
+import dev.rollcall.registry.model.Split;
+import dev.rollcall.registry.table.corrections.CorrectedList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Joins the lists of a service at several sites. */
+public final class SiteMerge {
+    private SiteMerge() {}
+
+    /**
+     * Adds the instances of other sites, under another id if theirs is taken. The local split applies to all. Without one, the split
+     * of each site divides its own part.
+     */
+    public static CorrectedList of(CorrectedList local, List<CorrectedList> others) {
+        Map<String, Instance> byId = new TreeMap<>();
+        local.instances().forEach(instance -> byId.put(instance.id(), instance));
+        ServiceRules rules = local.rules();
+        boolean replaced = rules.split().isEmpty()
+                && others.size() == 1
+                && local.instances().stream().noneMatch(Instance::isEndpoint);
+        Split split = (replaced ? others.get(0).rules() : rules).split();
+        for (CorrectedList other : others) {
+            for (Instance copy : split.isEmpty() ? withSharesAsWeights(other) : other.instances()) {
+                Instance added = copy;
+                while (byId.putIfAbsent(added.id(), added) != null) {
+                    added = SiteCopy.renamed(added);
+                }
+            }
+        }
+        return new CorrectedList(List.copyOf(byId.values()), rules.withSplit(split, rules.user()));
+    }
+
+    /** The sum of the weights stays, so that the split does not change the share of the whole list beside others. */
+    private static List<Instance> withSharesAsWeights(CorrectedList list) {
+        List<Instance> instances = list.instances();
+        if (list.rules().split().isEmpty()) {
+            return instances;
+        }
+        List<Instance> endpoints = list.rules().endpointsOf(instances);
+        double own = weightOf(instances.stream().filter(Instance::isEndpoint));
+        double scale = Math.min(1, own / weightOf(endpoints.stream()));
+        Stream<Instance> scaled = endpoints.stream()
+                .map(one -> one.toBuilder()
+                        .weight((int) Math.max(1, Math.round(one.weight() * scale)))
+                        .build());
+        return Stream.concat(scaled, instances.stream().filter(one -> !one.isEndpoint()))
+                .toList();
+    }
+
+    private static double weightOf(Stream<Instance> some) {
+        return some.mapToDouble(Instance::effectiveWeight).sum();
+    }
+}

@@ -1,0 +1,75 @@
+package dev.rollcall.registry.table.records;
+
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The services that the clients of this agent have looked up or followed in the last hour. Thread-safe.
+ *
+ * <p>Some clients, such as Traefik, watch the health of all services, and look theirs up only after a change. While such a health watch
+ * lasts, a service that was looked up once stays in use.
+ */
+public final class ClientUses {
+    private static final long KEPT_MS = 3_600_000;
+    private static final int MAX_NAMES = 2_000;
+
+    /** Longer than any blocking query. */
+    private static final long HEALTH_WATCH_MS = 660_000;
+
+    private final ServiceUses uses = new ServiceUses(MAX_NAMES);
+    private final List<Runnable> onNew = new CopyOnWriteArrayList<>();
+
+    private final LongSupplier clockMs;
+    private volatile long watchedUntilMs = Long.MIN_VALUE;
+
+    public ClientUses(LongSupplier clockMs) {
+        this.clockMs = clockMs;
+        uses.advance(clockMs.getAsLong());
+    }
+
+    /** Notes a request of a health watch. */
+    public void noteHealthWatch() {
+        watchedUntilMs = clockMs.getAsLong() + HEALTH_WATCH_MS;
+    }
+
+    /** Returns the services that a health watch keeps in use; none without one. */
+    public Set<String> watched() {
+        return clockMs.getAsLong() < watchedUntilMs ? uses.names() : Set.of();
+    }
+
+    /** Adds a listener of a service's first use. It runs on the thread of the lookup. */
+    public void onNew(Runnable listener) {
+        onNew.add(listener);
+    }
+
+    /** Returns the services in the order of their names. */
+    public List<String> names() {
+        return uses.names().stream().sorted().toList();
+    }
+
+    public void touch(String service) {
+        if (uses.touch(service)) {
+            onNew.forEach(Runnable::run);
+        }
+    }
+
+    /** Begins the next step of the clock, with which later uses are noted. */
+    public void advance(long nowMs) {
+        uses.advance(nowMs);
+    }
+
+    public Stream<String> since(long timeMs) {
+        return Stream.concat(uses.since(timeMs), watched().stream());
+    }
+
+    /** @param followed services with a subscriber; those that a client has subscribed to stay in use */
+    public void expire(long nowMs, Predicate<String> followed) {
+        uses.advance(nowMs);
+        names().stream().filter(followed).forEach(uses::touch);
+        uses.forgetBefore(nowMs - KEPT_MS);
+    }
+}

@@ -1,0 +1,165 @@
+package dev.rollcall.registry.table.records;
+
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.table.records.RecordReader.InstanceName;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A list that is being read. It keeps no values, and shares unchanged instances with the current content, which stays as it is until
+ * {@link StoredLists#replace}. Confined to the thread of that content.
+ */
+public final class ListLoad {
+    /** Null for all. */
+    final @Nullable String service;
+    /** Whether it is read from one member, without a quorum. */
+    final boolean stale;
+    /** A list has a lower revision only if the store was restored. */
+    final long knownRevision;
+
+    final long knownGeneration;
+    final Map<String, SortedMap<String, Instance>> listed = new TreeMap<>();
+    final Map<String, Long> lastWrites = new HashMap<>();
+    /** The listed instances that cannot expire. */
+    final Set<Instance> lasting = Collections.newSetFromMap(new IdentityHashMap<>());
+    /** The listed endpoints that the current content lacks, although their records are older. */
+    final Set<Instance> reappeared =
+            new TreeSet<>(Comparator.comparing(Instance::service).thenComparing(Instance::id));
+    /** Services whose loss an operator has confirmed after the current content. */
+    final List<String> confirmed = new ArrayList<>();
+
+    final TableRules rules;
+    TableSpace space = new TableSpace();
+    SiteDirectory directory;
+
+    private final StoredLists content;
+    private long changedBytes;
+    private volatile boolean cancelled;
+
+    ListLoad(StoredLists content, @Nullable String service, boolean stale) {
+        this.content = content;
+        this.service = service;
+        this.stale = stale;
+        this.knownRevision = content.revision();
+        this.knownGeneration = content.generation();
+        this.rules = new TableRules(content.maxBytes(), content.reader());
+        this.directory = SiteDirectory.of(content.directory().configured());
+    }
+
+    /** Whether a record was left out. */
+    boolean isIncomplete() {
+        return !space.omissions().isEmpty();
+    }
+
+    /** Whether the list nearly fills the table. */
+    boolean isFull() {
+        return content.isNearLimit(space.bytes());
+    }
+
+    private void changed(long bytes) {
+        changedBytes += bytes;
+        content.loadingBytes += service == null ? 0 : bytes;
+    }
+
+    /** Releases the memory of a list that will not replace the content. Its further records are ignored. */
+    void cancel() {
+        cancelled = true;
+        changed(-changedBytes);
+        space = new TableSpace();
+        listed.clear();
+        lastWrites.clear();
+        lasting.clear();
+        reappeared.clear();
+        confirmed.clear();
+    }
+
+    /** Thread-safe. */
+    boolean isCancelled() {
+        return cancelled;
+    }
+
+    public void add(Pair pair) {
+        InstanceName name = InstanceName.of(pair.key());
+        if (name == null) {
+            directory = directory.with(pair.key(), pair.value());
+        }
+        if (cancelled || (service != null && (name == null || !name.service().equals(service)))) {
+            return;
+        }
+        if (name == null) {
+            String other = pair.key().substring(InstanceRecord.INSTANCES.length());
+            if (content.knows(other) && pair.modRevision() > content.revision()) {
+                confirmed.add(other);
+            }
+        } else if (ServiceRules.serviceOf(pair.key()) != null) {
+            rules.put(name.service(), content.reader().decodeRules(name.service(), pair));
+        } else if (add(content.reader().decode(pair), pair) || content.knows(name.service())) {
+            lastWrites.merge(name.service(), pair.modRevision(), Math::max);
+        }
+    }
+
+    private boolean add(@Nullable Instance decoded, Pair pair) {
+        if (decoded == null) {
+            return false;
+        }
+        Instance known = content.equalTo(decoded);
+        long size = known == null ? space.sizeOf(decoded) : 0;
+        if (size > 0 && !fitsBesideContent(decoded.service(), size) && space.bytes() + size <= content.maxBytes()) {
+            // It fits into the next list, when the current content is gone.
+            space.omit(decoded, 0);
+            return false;
+        }
+        Instance instance = known != null ? known : space.share(content.share(decoded));
+        if (!space.add(instance, content.maxBytes(), this::instancesOf, this::remove)) {
+            return false;
+        }
+        changed(size);
+        instancesOf(instance.service()).put(instance.id(), instance);
+        if (!RecordReader.canExpire(pair)) {
+            lasting.add(instance);
+        } else if (pair.modRevision() <= knownRevision && instance.isEndpoint() && content.lacks(instance)) {
+            reappeared.add(instance);
+        }
+        return true;
+    }
+
+    /** In a long list, large services leave the last eighth of the spare memory to the others. */
+    private boolean fitsBesideContent(String name, long size) {
+        long needed = size + (service == null ? changedBytes : content.loadingBytes);
+        content.reclaim(name, needed);
+        long spare = content.spareBytes();
+        boolean takesReserve = needed > spare - spare / 8 && changedBytes > spare / 8;
+        return needed <= spare
+                && (!takesReserve || (space.shares().of(name) <= content.maxBytes() / 8 && !space.isLargest(name)));
+    }
+
+    private void remove(Instance displaced) {
+        instancesOf(displaced.service()).remove(displaced.id());
+        lasting.remove(displaced);
+        reappeared.remove(displaced);
+        changed(content.equalTo(displaced) == null ? -space.sizeOf(displaced) : 0);
+    }
+
+    private SortedMap<String, Instance> instancesOf(String name) {
+        return listed.computeIfAbsent(name, ignored -> new TreeMap<>());
+    }
+
+    /** Returns the listed instances of a service, by id. */
+    SortedMap<String, Instance> of(String name) {
+        return listed.getOrDefault(name, Collections.emptySortedMap());
+    }
+}

@@ -1,0 +1,43 @@
+package dev.rollcall.registry.table.records;
+
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.port.KeyValue.Change;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+/** Follows single records while {@link StoredLists} changes. It may keep removed instances, in memory that it shares with the records. */
+public interface RecordListener {
+    /** @param canExpire whether its deletion may be the end of a lease that was not renewed */
+    void written(Instance instance, boolean canExpire);
+
+    /** A list has an endpoint whose record this table had seen end, as after a restore. {@link #written} follows. */
+    void reappeared(Instance instance);
+
+    /** A record is no longer held. Either {@link #written} or {@link #removed} follows. */
+    void replaced(Instance last);
+
+    /** Like {@link #replaced}, for all records. */
+    void allReplaced();
+
+    /** @param deleted whether the record is gone from the store, and not only from this table */
+    void removed(Instance last, boolean deleted);
+
+    /** An operator has confirmed that the lost instances of a service are gone. */
+    void lossConfirmed(String service);
+
+    /**
+     * The lists have all changes of one update.
+     *
+     * @param events of the watch; empty for a list
+     */
+    void updated(List<Change> events);
+
+    /** Whether it keeps removed instances of a service. */
+    boolean keeps(String service);
+
+    /** Returns the memory of the removed instances that it keeps. */
+    long keptBytes();
+
+    /** Drops kept instances of services that are larger than this one would be, until there is enough room. */
+    boolean giveWay(String service, long serviceBytes, BooleanSupplier isEnough);
+}

@@ -1,0 +1,450 @@
+package dev.rollcall.registry.table.records;
+
+import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.registry.model.BudgetShares;
+import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceRules;
+import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.table.records.RecordReader.InstanceName;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The instances and rules of a table as the store has them, built from lists and changes of {@code rollcall/instances/}. Confined to one
+ * thread, unless a method says otherwise.
+ *
+ * <p>Stored instances take at most {@link #maxBytes}. Together with those that the {@link RecordListener} keeps, and with the changed
+ * instances of a list that is being loaded, they take at most a quarter more.
+ *
+ * <p>After {@link #keepOnly} it holds single services, each with its own list and watch. Their changes arrive in any order, so {@link
+ * #revision} is the highest of them.
+ */
+public final class StoredLists {
+    /** No service has this name. Among single services, its list brings the {@link SiteDirectory}. */
+    public static final String DIRECTORY = "";
+
+    /** An instance of this size is large: it gives way to ordinary ones. */
+    public static final int LARGE_BYTES = TableSpace.LARGE_BYTES;
+
+    private static final Logger LOG = LoggerFactory.getLogger(StoredLists.class);
+
+    /** The instances of each service, sorted by id. It has empty lists only while it holds single services. */
+    private final Map<String, List<Instance>> byService = new HashMap<>();
+
+    private final RecordReader reader = new RecordReader();
+    private volatile long maxBytes = HeapShares.ofThisProcess().libraryTableBytes();
+    private volatile SiteDirectory directory = SiteDirectory.of(SiteDirectory.DEFAULT_NAME);
+    private TableSpace space = new TableSpace();
+    private TableRules rules = new TableRules(maxBytes, reader);
+    private boolean holdsAll = true;
+    private long revision;
+    private long generation;
+
+    /** Changed instances in the lists of single services that are being read. */
+    long loadingBytes;
+
+    @SuppressWarnings("NullAway.Init") // see connect
+    private RecordListener records;
+
+    @SuppressWarnings("NullAway.Init") // see connect
+    private ListListener lists;
+
+    /**
+     * The memory of a table at one time.
+     *
+     * @param bytes that of the stored instances, and of those that the listener keeps
+     * @param ordinaryBytes that of the stored instances without the large ones, which they can displace
+     * @param givingWay the service that gives way to others; null unless the table is nearly full
+     */
+    public record Usage(
+            long bytes, long ordinaryBytes, int ordinaryInstances, BudgetShares.@Nullable Largest givingWay) {}
+
+    /** Sets the listeners, which read this object themselves. It precedes all other calls. */
+    public void connect(RecordListener ofRecords, ListListener ofLists) {
+        records = ofRecords;
+        lists = ofLists;
+    }
+
+    /** Returns the instances of a service, sorted by id. */
+    public List<Instance> instances(String service) {
+        return byService.getOrDefault(service, List.of());
+    }
+
+    public ServiceRules rules(String service) {
+        return rules.of(service);
+    }
+
+    /** Returns the services that have instances or rules, or that are held singly. */
+    public Set<String> services() {
+        Set<String> names = new HashSet<>(byService.keySet());
+        names.addAll(rules.services());
+        return names;
+    }
+
+    public boolean holdsAll() {
+        return holdsAll;
+    }
+
+    /** Whether it tells the instances of a service, or that there are none. */
+    public boolean holds(String service) {
+        return holdsAll || byService.containsKey(service);
+    }
+
+    boolean knows(String service) {
+        return byService.containsKey(service) || records.keeps(service);
+    }
+
+    public long revision() {
+        return revision;
+    }
+
+    /** Returns how often the store has had another history. */
+    public long generation() {
+        return generation;
+    }
+
+    public Omissions omissions() {
+        return space.omissions();
+    }
+
+    /** Thread-safe. */
+    public SiteDirectory directory() {
+        return directory;
+    }
+
+    public void setDatacenter(String name) {
+        directory = SiteDirectory.of(name);
+    }
+
+    /** Thread-safe. */
+    public RecordReader reader() {
+        return reader;
+    }
+
+    /** Returns the name of the table in the log. */
+    public String title() {
+        return reader.title();
+    }
+
+    /** Returns the limit of the stored instances. Thread-safe. */
+    public long maxBytes() {
+        return maxBytes;
+    }
+
+    public void setMaxBytes(long limit) {
+        maxBytes = limit;
+        rules = revision == 0 ? new TableRules(limit, reader) : rules;
+    }
+
+    public Usage usage() {
+        BudgetShares.Largest largest =
+                isNearLimit(space.bytes()) ? space.shares().largest() : null;
+        return new Usage(
+                space.bytes() + records.keptBytes(), space.ordinaryBytes(), space.ordinaryInstances(), largest);
+    }
+
+    /** Returns the memory that is left for kept instances and for lists that are being loaded. */
+    public long spareBytes() {
+        return maxBytes + maxBytes / 4 - space.bytes() - records.keptBytes();
+    }
+
+    /** Whether records were left out that a new list would add, or that no longer exist. */
+    public boolean isListUseful() {
+        return space.isListUseful(storedLimit());
+    }
+
+    /** Returns the memory that the stored instances of a service would take if they shared no texts. */
+    long bytesOf(String service) {
+        return space.shares().of(service);
+    }
+
+    /** Whether this much memory leaves less than an eighth of the table free. */
+    boolean isNearLimit(long used) {
+        return used > maxBytes - maxBytes / 8;
+    }
+
+    /** Returns the limit of the stored instances, as far as kept ones leave room for it. */
+    private long storedLimit() {
+        return Math.min(maxBytes, space.bytes() + spareBytes());
+    }
+
+    /** Takes back the memory that the kept instances of a larger service have borrowed from the stored ones. */
+    void reclaim(String service, long neededBytes) {
+        long share = bytesOf(service) + neededBytes;
+        records.giveWay(service, share, () -> neededBytes <= spareBytes() || records.keptBytes() <= maxBytes / 4);
+    }
+
+    /** Returns an equal instance that shares its texts with the stored ones. */
+    Instance share(Instance instance) {
+        return space.bytes() == 0 ? instance : space.share(instance);
+    }
+
+    /** Returns null if the table has no such instance. */
+    public @Nullable Instance instance(String service, String id) {
+        List<Instance> stored = instances(service);
+        int at = Collections.binarySearch(stored, id, (one, other) -> idOf(one).compareTo(idOf(other)));
+        return at >= 0 ? stored.get(at) : null;
+    }
+
+    private static String idOf(Object instanceOrId) {
+        return instanceOrId instanceof Instance instance ? instance.id() : (String) instanceOrId;
+    }
+
+    /** Returns the stored instance that equals this one; null if there is none. */
+    @Nullable
+    Instance equalTo(Instance instance) {
+        Instance stored = instance(instance.service(), instance.id());
+        return instance.equals(stored) ? stored : null;
+    }
+
+    /** Whether the table has the complete list of a service, and this instance is not in it. */
+    boolean lacks(Instance instance) {
+        String service = instance.service();
+        return holds(service) && !space.omissions().concern(service) && instance(service, instance.id()) == null;
+    }
+
+    /**
+     * Begins a list of one service, or of all if it is null. It has to be cancelled, or to replace the content.
+     *
+     * @param stale whether it is read from one member, without a quorum
+     */
+    public ListLoad load(@Nullable String service, boolean stale) {
+        return new ListLoad(this, service, stale);
+    }
+
+    /**
+     * Replaces the content with a complete list, and returns the changed services.
+     *
+     * @param wasConfirmed whether a quorum had confirmed the previous content, so that missing instances were deleted
+     */
+    public Set<String> replace(ListLoad load, long listRevision, boolean wasConfirmed) {
+        if (load.service == null || load.service.equals(DIRECTORY)) {
+            directory = load.directory;
+        }
+        return load.service == null
+                ? replaceAll(load, listRevision, wasConfirmed)
+                : replaceOne(load.service, load, listRevision, wasConfirmed);
+    }
+
+    private Set<String> replaceAll(ListLoad load, long listRevision, boolean wasConfirmed) {
+        Set<String> changed = new HashSet<>(space.omissions().services());
+        changed.addAll(load.space.omissions().services());
+        holdsAll = true;
+        space = load.space;
+        rules = load.rules;
+        records.allReplaced();
+        byService.forEach((service, instances) -> instances.stream()
+                .filter(last -> !load.of(service).containsKey(last.id()))
+                .forEach(last ->
+                        records.removed(last, wasConfirmed && !space.omissions().concern(service))));
+        load.confirmed.forEach(records::lossConfirmed);
+        reportReappeared(load, wasConfirmed);
+        byService.clear();
+        load.listed.forEach((service, instances) -> {
+            instances.values().forEach(instance -> records.written(instance, !load.lasting.contains(instance)));
+            put(service, instances);
+        });
+        records.updated(List.of());
+        if (listRevision < revision) {
+            beginGeneration(listRevision);
+        }
+        revision = listRevision;
+        changed.addAll(lists.listedAll(load.lastWrites));
+        return changed;
+    }
+
+    /** After a restore, the other services keep their instances until their own lists arrive. */
+    private Set<String> replaceOne(String service, ListLoad load, long listRevision, boolean wasConfirmed) {
+        if (!load.stale && listRevision < load.knownRevision && generation == load.knownGeneration) {
+            beginGeneration(listRevision);
+        }
+        boolean wasIncomplete = space.omissions().concern(service);
+        Update update = new Update();
+        SortedMap<String, Instance> instances = update.instancesOf(service);
+        for (Instance last : instances(service)) {
+            unregister(instances, last.id());
+            if (!load.of(service).containsKey(last.id())) {
+                records.removed(last, wasConfirmed && !load.isIncomplete());
+            }
+        }
+        reportReappeared(load, wasConfirmed);
+        space.listed(service, load.space, storedLimit());
+        setRules(service, load.rules.of(service), update);
+        load.of(service).values().forEach(one -> register(space.share(one), !load.lasting.contains(one), update));
+        long lastWrite = load.lastWrites.getOrDefault(service, 0L);
+        load.cancel();
+        Set<String> touched = update.finish(listRevision, List.of());
+        touched.remove(service);
+        Set<String> changed = new HashSet<>(lists.listed(service, lastWrite, listRevision, touched));
+        if (wasIncomplete != space.omissions().concern(service)) {
+            changed.add(service);
+        }
+        return changed;
+    }
+
+    private void reportReappeared(ListLoad load, boolean wasConfirmed) {
+        if (wasConfirmed) {
+            load.reappeared.forEach(records::reappeared);
+        }
+    }
+
+    private void beginGeneration(long listRevision) {
+        LOG.warn(
+                "{}: store revision decreased from {} to {} (restored from a backup?), resetting all indexes",
+                title(),
+                revision,
+                listRevision);
+        generation++;
+        revision = listRevision;
+        lists.restored(listRevision);
+    }
+
+    /** Begins to hold single services: these, unless they are incomplete. */
+    void keepOnly(Set<String> kept) {
+        Omissions omissions = space.omissions();
+        space.listByService();
+        if (holdsAll && revision > 0) {
+            kept.forEach(service -> byService.putIfAbsent(service, List.of()));
+        }
+        holdsAll = false;
+        services().stream()
+                .filter(service -> !kept.contains(service) || omissions.concern(service))
+                .forEach(this::forget);
+        lists.holdsSingly();
+    }
+
+    /** Stops holding a single service. */
+    void drop(String service) {
+        forget(service);
+        space.listed(service, new TableSpace(), storedLimit());
+        lists.dropped(service);
+    }
+
+    private void forget(String service) {
+        for (Instance last : instances(service)) {
+            records.replaced(last);
+            space.remove(last);
+            records.removed(last, false);
+        }
+        byService.remove(service);
+        rules.put(service, ServiceRules.NONE);
+    }
+
+    /** Applies the events of a watch, and returns the affected services. */
+    public Set<String> apply(long through, List<Change> changes) {
+        Update update = new Update();
+        Map<String, Long> lastWrites = new HashMap<>();
+        for (Change change : changes) {
+            Pair pair = change.pair();
+            InstanceName name = InstanceName.of(pair.key());
+            if (name == null) {
+                directory = directory.with(pair.key(), change.deleted() ? null : pair.value());
+                if (!change.deleted()) {
+                    records.lossConfirmed(pair.key().substring(InstanceRecord.INSTANCES.length()));
+                }
+            } else if (ServiceRules.serviceOf(pair.key()) != null) {
+                lastWrites.merge(name.service(), pair.modRevision(), Math::max);
+                ServiceRules next = change.deleted() ? ServiceRules.NONE : reader.decodeRules(name.service(), pair);
+                setRules(name.service(), next, update);
+            } else {
+                Instance instance = change.deleted() ? null : reader.decode(pair);
+                if (name.isLegal()) {
+                    lastWrites.merge(name.service(), pair.modRevision(), Math::max);
+                    apply(change, name, instance == null ? null : space.share(instance), update);
+                }
+            }
+        }
+        return lists.changed(update.finish(through, changes), lastWrites);
+    }
+
+    /** The services that one update changes, with a copy of their instances. */
+    private final class Update {
+        private final Map<String, SortedMap<String, Instance>> touched = new HashMap<>();
+
+        SortedMap<String, Instance> instancesOf(String service) {
+            return touched.computeIfAbsent(service, first -> {
+                SortedMap<String, Instance> byId = new TreeMap<>();
+                instances(service).forEach(instance -> byId.put(instance.id(), instance));
+                return byId;
+            });
+        }
+
+        /** Stores the copies, and returns their services. */
+        Set<String> finish(long through, List<Change> events) {
+            touched.forEach(StoredLists.this::put);
+            revision = holdsAll ? through : Math.max(through, revision);
+            records.updated(events);
+            return new HashSet<>(touched.keySet());
+        }
+    }
+
+    private void put(String service, SortedMap<String, Instance> instances) {
+        if (holdsAll && instances.isEmpty()) {
+            byService.remove(service);
+        } else {
+            // The key shares the text that the instances hold.
+            String name = instances.isEmpty()
+                    ? service
+                    : instances.values().iterator().next().service();
+            byService.put(name, List.copyOf(instances.values()));
+        }
+    }
+
+    private void setRules(String service, ServiceRules changed, Update update) {
+        update.instancesOf(service);
+        rules.put(service, changed).forEach(update::instancesOf);
+    }
+
+    /** @param instance null for a deletion or an invalid record */
+    private void apply(Change change, InstanceName name, @Nullable Instance instance, Update update) {
+        Pair pair = change.pair();
+        Instance last = unregister(update.instancesOf(name.service()), name.id());
+        if (last == null && (change.deleted() || pair.createRevision() != pair.modRevision())) {
+            space.missingRecordEnded(name.service());
+        }
+        if (instance != null) {
+            register(instance, RecordReader.canExpire(pair), update);
+        } else if (last != null) {
+            records.removed(last, change.deleted());
+        }
+    }
+
+    private @Nullable Instance unregister(SortedMap<String, Instance> instances, String id) {
+        Instance last = instances.remove(id);
+        if (last != null) {
+            records.replaced(last);
+            space.remove(last);
+        }
+        return last;
+    }
+
+    private void register(Instance instance, boolean canExpire, Update update) {
+        records.written(instance, canExpire);
+        if (records.keptBytes() > 0) {
+            reclaim(instance.service(), space.sizeOf(instance));
+        }
+        boolean added = space.add(instance, storedLimit(), update::instancesOf, displaced -> {
+            update.instancesOf(displaced.service()).remove(displaced.id());
+            records.replaced(displaced);
+            records.removed(displaced, false);
+        });
+        if (added) {
+            update.instancesOf(instance.service()).put(instance.id(), instance);
+        } else {
+            records.replaced(instance);
+            records.removed(instance, false);
+        }
+    }
+}
