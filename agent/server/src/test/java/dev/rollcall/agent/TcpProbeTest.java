@@ -26,7 +26,7 @@ class TcpProbeTest {
     private final ServerSocket server;
 
     TcpProbeTest() throws IOException {
-        server = new ServerSocket(0, 100, InetAddress.getByName("127.0.0.1"));
+        server = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
     }
 
     @AfterEach

@@ -92,7 +92,7 @@ public final class Instance {
 
     /** Sets the time over which the instance rises to its weight when it is new or has recovered: whole seconds up to 1 h; none by default. */
     public Instance withWarmUp(Duration time) {
-        boolean valid = !time.isNegative() && time.getNano() == 0 && time.compareTo(MAX_TIME) <= 0;
+        boolean valid = !time.isNegative() && time.toNanosPart() == 0 && time.compareTo(MAX_TIME) <= 0;
         require(valid, "warmUp must be whole seconds from 0 to 1 h: " + time);
         return with(copy -> copy.entry.put("warm-up", time.isZero() ? "" : time.toSeconds() + "s"));
     }

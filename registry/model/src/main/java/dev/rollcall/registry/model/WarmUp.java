@@ -26,12 +26,12 @@ public record WarmUp(int seconds, int step, int fullWeight) {
 
     /** @throws InvalidServiceException unless the time is whole seconds from 0 to 1 h */
     public static WarmUp of(Duration time) {
-        if (time.isNegative() || time.getNano() != 0 || time.getSeconds() > MAX_SECONDS) {
-            String given = time.getNano() == 0 ? time.getSeconds() + "s" : time.toMillis() + "ms";
+        if (time.isNegative() || time.toNanosPart() != 0 || time.toSeconds() > MAX_SECONDS) {
+            String given = time.toNanosPart() == 0 ? time.toSeconds() + "s" : time.toMillis() + "ms";
             throw new InvalidServiceException(
                     "warm-up of " + given + " is out of range: use whole seconds up to 1h, or 0s for none");
         }
-        return time.isZero() ? NONE : new WarmUp((int) time.getSeconds(), DONE, 0);
+        return time.isZero() ? NONE : new WarmUp((int) time.toSeconds(), DONE, 0);
     }
 
     public static WarmUp of(Instance instance) {
