@@ -96,10 +96,10 @@ groups:
             services. Check the network and the hosts of their agents; if the instances are really gone, run
             "rollcall services confirm SERVICE".
 
-      # Expired leases and lost links have alerts of their own. A lost quorum affects all agents, so they are counted.
+      # Vanished agents, expired leases and lost links have alerts of their own. A lost quorum affects all agents, so they are counted.
       - alert: RollcallListsUnconfirmed
         expr: |
-          count by (cluster, reason) (rollcall_unconfirmed_instances{job="rollcall", reason!~"lease-expired|link-lost"} > 0)
+          count by (cluster, reason) (rollcall_unconfirmed_instances{job="rollcall", reason!~"agent-missing|lease-expired|link-lost"} > 0)
         for: 5m
         labels: { severity: warning }
         annotations:
