@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.registry.check.CheckResult;
+import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
@@ -381,7 +383,12 @@ class ManyServicesTest {
         services = new LocalServices(
                 new EventLoopExecutor(VERTX, clock),
                 counted,
-                loop -> new Probes(loop, new VertxHosts()),
+                loop -> new Probes(loop, new VertxHosts()) {
+                    @Override
+                    public Probe of(CheckDefinition check) {
+                        return () -> Future.succeededFuture(new CheckResult(CheckResult.Outcome.REFUSED, "refused"));
+                    }
+                },
                 new AgentIdentity("n1", run + 1),
                 table,
                 new LocalServicesOptions(List.of(), Duration.ZERO, file(), false));
