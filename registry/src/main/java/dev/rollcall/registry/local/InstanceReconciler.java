@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -337,7 +338,7 @@ final class InstanceReconciler implements SharedLease.Holder {
     private Future<Long> delete(List<InstanceKeys.TrackedKey> wrong) {
         leases.forEach(SharedLease::outliveDeletion);
         List<Op> deletes = wrong.stream().<Op>map(key -> new Delete(key.key())).toList();
-        return txn(deletes).compose(result -> {
+        return txn(deletes, () -> true).compose(result -> {
             if (!result.succeeded()) {
                 return Future.failedFuture("the keys have changed");
             }
@@ -523,7 +524,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         long delayMs = shared.owner().drainDelayMs();
         String accepted =
                 asStored(request.accept(desired.checks().views(), delayMs).addTo(record.value()));
-        return txn(List.of(new Put(record.key(), accepted, record.lease())))
+        return txn(List.of(new Put(record.key(), accepted, record.lease())), () -> true)
                 .recover(cause -> writeFailed(null, 0, cause).mapEmpty())
                 .map(result -> {
                     if (result.succeeded()) {
@@ -535,11 +536,11 @@ final class InstanceReconciler implements SharedLease.Holder {
     }
 
     /** Writes if the keys are unchanged, and reads them otherwise. Fails if only a further condition is false. */
-    private Future<KeyValue.TxnResult> txn(List<Op> writes) {
+    private Future<KeyValue.TxnResult> txn(List<Op> writes, BooleanSupplier isWanted) {
         List<Compare> unchanged = keys.unchanged();
         List<Compare> further = shared.conditions().get();
         List<Compare> all = Stream.concat(unchanged.stream(), further.stream()).toList();
-        return shared.batches().txn(all, writes, keys.reads()).compose(result -> {
+        return shared.batches().txn(all, writes, keys.reads(), isWanted).compose(result -> {
             if (result.succeeded()) {
                 return Future.succeededFuture(result);
             }
@@ -598,8 +599,11 @@ final class InstanceReconciler implements SharedLease.Holder {
             return Future.succeededFuture();
         }
         progress = progress == Progress.STEP ? Progress.WRITE : progress;
-        return txn(writes).transform(result -> {
+        return txn(writes, () -> !isSuperseded(instance)).transform(result -> {
             progress = progress == Progress.WRITE ? Progress.STEP : progress;
+            if (result.cause() instanceof TxnBatches.WithdrawnException) {
+                return Future.succeededFuture();
+            }
             if (result.failed()) {
                 return writeFailed(lease, leaseId, result.cause());
             }
@@ -616,6 +620,12 @@ final class InstanceReconciler implements SharedLease.Holder {
             keys.confirm(revision);
             return Future.succeededFuture();
         });
+    }
+
+    /** Whether a check has changed the status or the tags since this step began. Another step then follows. */
+    private boolean isSuperseded(Instance written) {
+        Instance now = progress == Progress.STEP_AND_ANOTHER ? desired.instance(agent) : written;
+        return now.status() != written.status() || !now.tags().equals(written.tags());
     }
 
     /** Returns the text as the store returns it, without halves of surrogate pairs: any other would be written for ever. */

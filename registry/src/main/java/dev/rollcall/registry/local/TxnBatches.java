@@ -15,6 +15,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -32,7 +33,19 @@ final class TxnBatches {
     private final Batch reads = new Batch();
     private final Batch writes = new Batch();
 
-    private record Txn(List<Compare> compares, List<Op> success, List<Op> failure, Promise<TxnResult> result) {}
+    private record Txn(
+            List<Compare> compares,
+            List<Op> success,
+            List<Op> failure,
+            BooleanSupplier isWanted,
+            Promise<TxnResult> result) {}
+
+    /** A transaction was no longer wanted when its turn came, and has had no effect. */
+    static final class WithdrawnException extends RuntimeException {
+        WithdrawnException() {
+            super("the instance has changed before its write was sent", null, false, false);
+        }
+    }
 
     TxnBatches(EventLoopExecutor loop, KeyValue store) {
         this.loop = loop;
@@ -41,12 +54,16 @@ final class TxnBatches {
 
     Future<TxnResult> read(List<String> keys) {
         List<Op> gets = keys.stream().<Op>map(Get::new).toList();
-        return reads.add(new Txn(List.of(), gets, List.of(), Promise.promise()));
+        return reads.add(new Txn(List.of(), gets, List.of(), () -> true, Promise.promise()));
     }
 
-    /** See {@link KeyValue#txn}. Completes on the loop, and has a time limit. */
-    Future<TxnResult> txn(List<Compare> compares, List<Op> success, List<Op> failure) {
-        Txn txn = new Txn(compares, success, failure, Promise.promise());
+    /**
+     * See {@link KeyValue#txn}. Completes on the loop, and has a time limit.
+     *
+     * @param isWanted is asked before each attempt. Otherwise the result is a {@link WithdrawnException}
+     */
+    Future<TxnResult> txn(List<Compare> compares, List<Op> success, List<Op> failure, BooleanSupplier isWanted) {
+        Txn txn = new Txn(compares, success, failure, isWanted, Promise.promise());
         // Other agents tell a deleted record from a lost one only if it has a revision of its own.
         if (success.stream()
                 .anyMatch(op -> op instanceof Delete gone && gone.key().startsWith(InstanceRecord.INSTANCES))) {
@@ -54,6 +71,19 @@ final class TxnBatches {
             return txn.result().future();
         }
         return writes.add(txn);
+    }
+
+    /** Fails the others. */
+    private static List<Txn> wanted(List<Txn> txns) {
+        List<Txn> wanted = new ArrayList<>();
+        for (Txn txn : txns) {
+            if (txn.isWanted().getAsBoolean()) {
+                wanted.add(txn);
+            } else {
+                txn.result().fail(new WithdrawnException());
+            }
+        }
+        return wanted;
     }
 
     private void sendAlone(Txn txn) {
@@ -69,7 +99,7 @@ final class TxnBatches {
             if (cause != null && KeyValueException.isOutage(cause)) {
                 txns.forEach(txn -> txn.result().fail(cause));
             } else if (cause != null || !joint.succeeded()) {
-                txns.forEach(this::sendAlone);
+                wanted(txns).forEach(this::sendAlone);
             } else {
                 txns.forEach(txn -> txn.result().complete(new TxnResult(true, joint.revision(), foundBy(txn, joint))));
             }
@@ -107,9 +137,10 @@ final class TxnBatches {
         }
 
         private void flush() {
-            List<Txn> txns = List.copyOf(waiting);
+            List<Txn> due = List.copyOf(waiting);
             waiting.clear();
             chars = 0;
+            List<Txn> txns = wanted(due);
             if (txns.size() > 1) {
                 sendTogether(txns);
             } else {

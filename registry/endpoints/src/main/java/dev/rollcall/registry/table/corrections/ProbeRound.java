@@ -140,7 +140,7 @@ public final class ProbeRound {
                 Stream.concat(group.unconfirmed().stream(), controlsOf(group)).anyMatch(this::isReached);
         Function<Instance, Doubt.@Nullable Reach> counted = one -> {
             boolean counts =
-                    group.isMissing(one) && !group.confirmed().isEmpty() ? reachedHere : anyReached || !anyPending;
+                    group.isMissing(one) && !group.confirmed().isEmpty() ? reachedHere : (anyReached || !anyPending);
             return counts ? prober.reach(one.hostPort()) : null;
         };
         boolean first = !group.records().results.containsKey(group.service());
@@ -158,7 +158,7 @@ public final class ProbeRound {
         for (Source source : sources) {
             UnconfirmedRecords records = source.table().unconfirmed;
             Map<String, ProbeResults> others = new HashMap<>(records.results);
-            groups.stream().filter(group -> group.source() == source).forEach(group -> others.remove(group.service()));
+            groups.stream().filter(group -> group.records().equals(records)).forEach(group -> others.remove(group.service()));
             for (Map.Entry<String, ProbeResults> last : others.entrySet()) {
                 String service = last.getKey();
                 boolean idle = (source.reason() != Doubt.Reason.NONE || records.concerns(service))

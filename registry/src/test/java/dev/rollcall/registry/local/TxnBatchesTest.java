@@ -1,0 +1,49 @@
+package dev.rollcall.registry.local;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
+import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.fixture.ManualScheduler;
+import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.port.KeyValue.Compare;
+import dev.rollcall.registry.port.KeyValue.Put;
+import dev.rollcall.registry.port.KeyValue.TxnResult;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class TxnBatchesTest {
+    private final Vertx vertx = Vertx.vertx();
+    private final ManualScheduler clock = new ManualScheduler(0);
+    private final InMemoryKeyValue store = new InMemoryKeyValue(vertx, () -> clock::run);
+    private final TxnBatches batches = new TxnBatches(new EventLoopExecutor(vertx, clock), store);
+
+    @AfterEach
+    void close() {
+        vertx.close().await();
+    }
+
+    @Test
+    void writeThatIsOutdatedWhenItsBatchFailsIsNotSentAgain() {
+        Iterator<Boolean> wanted = List.of(true, false).iterator();
+        Future<TxnResult> outdated = put("outdated", 0, wanted::next);
+        Future<TxnResult> conflict = put("conflict", 7, () -> true);
+        var unused = put("written", 0, () -> true);
+        clock.advance(Duration.ofSeconds(1));
+
+        assertInstanceOf(TxnBatches.WithdrawnException.class, outdated.cause());
+        assertFalse(conflict.result().succeeded());
+        assertEquals(List.of("written"), store.keys(""));
+    }
+
+    private Future<TxnResult> put(String key, long revision, BooleanSupplier isWanted) {
+        return batches.txn(List.of(new Compare(key, revision)), List.of(new Put(key, "", 0)), List.of(), isWanted);
+    }
+}
