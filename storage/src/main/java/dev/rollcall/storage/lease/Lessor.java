@@ -305,6 +305,7 @@ public final class Lessor {
         lease.leadership = leadership;
         lease.expiring = false;
         lease.inherited = false;
+        lease.renewalTicks = 0;
         lease.deadline = deadline;
         lease.queuedAt = Math.min(deadline, Math.max(now + 1, overdueAt(lease)));
         queue.add(lease);

@@ -139,8 +139,8 @@ public final class ProbeRound {
         boolean reachedHere =
                 Stream.concat(group.unconfirmed().stream(), controlsOf(group)).anyMatch(this::isReached);
         Function<Instance, Doubt.@Nullable Reach> counted = one -> {
-            boolean counts =
-                    group.isMissing(one) && !group.confirmed().isEmpty() ? reachedHere : (anyReached || !anyPending);
+            boolean hasControls = group.isMissing(one) && !group.confirmed().isEmpty();
+            boolean counts = hasControls ? reachedHere : (anyReached || !anyPending);
             return counts ? prober.reach(one.hostPort()) : null;
         };
         boolean first = !group.records().results.containsKey(group.service());
