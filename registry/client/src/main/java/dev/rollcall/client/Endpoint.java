@@ -16,7 +16,7 @@ import java.util.Map;
  * @param registeredId the id as registered, which instances of several agents can share
  * @param address host name or IP address
  * @param port the default port, or the one that the target names
- * @param status {@code passing} or {@code warning}
+ * @param status {@code passing}, {@code warning} or {@code suspect}; {@code critical} while {@code rollcall protect} keeps it
  * @param zone empty if not set
  * @param weight relative share of the traffic, at least 1; includes the split of the service
  * @param site where the instance runs; empty in a cluster without a name or a link

@@ -138,6 +138,9 @@ record DeletedRecord(Kind kind, String key, long revision, String name, String c
         if (rules.failover() != null) {
             parts.add("failover " + rules.failover());
         }
+        if (rules.protectBelow() > 0) {
+            parts.add("protect --below " + rules.protectBelow() + "%");
+        }
         return String.join("; ", parts);
     }
 
@@ -167,7 +170,9 @@ record DeletedRecord(Kind kind, String key, long revision, String name, String c
         String was = content.isEmpty() ? "" : ": " + content;
         return switch (kind) {
             case RULES -> {
-                EventType type = content.startsWith("failover") ? EventType.FAILOVER : EventType.SPLIT;
+                EventType type = content.startsWith("failover")
+                        ? EventType.FAILOVER
+                        : content.startsWith("protect") ? EventType.PROTECT : EventType.SPLIT;
                 yield event(name, "", type, "the rules were " + DELETED + was);
             }
             case EXTERNAL -> {

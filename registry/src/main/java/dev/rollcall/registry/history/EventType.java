@@ -25,7 +25,9 @@ public enum EventType {
     /** An operator has changed the rule of failover, or the service has failed over or returned. The event has no instance. */
     FAILOVER,
     /** This site has a new name, or a link has changed. The name of the site takes the place of the instance. */
-    SITE;
+    SITE,
+    /** An operator has set or ended the rule that keeps failing instances. The event has no instance. */
+    PROTECT;
 
     private final String text = name().toLowerCase(Locale.ROOT);
 
@@ -36,11 +38,12 @@ public enum EventType {
 
     /** Whether the instance does not exist afterwards. */
     boolean isRemoval() {
-        return this == DEREGISTERED || this == EXPIRED || this == CONFIRMED || this == SPLIT || concernsSites();
+        return this == DEREGISTERED || this == EXPIRED || this == CONFIRMED || this == SPLIT || isStoredAsChange();
     }
 
-    boolean concernsSites() {
-        return this == FAILOVER || this == SITE;
+    /** Whether the store has the event as {@link #CHANGED} with a mark, for the releases that lack its type. */
+    boolean isStoredAsChange() {
+        return this == FAILOVER || this == SITE || this == PROTECT;
     }
 
     static EventType of(Status status) {

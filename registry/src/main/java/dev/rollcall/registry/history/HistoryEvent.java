@@ -31,7 +31,7 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
         // Earlier releases drop the rest of a block after a type that they do not know.
         if (change.type() == EventType.CONFIRMED || change.type() == EventType.SPLIT) {
             json.put("event", EventType.DEREGISTERED.text()).put(change.type().text(), true);
-        } else if (change.type().concernsSites()) {
+        } else if (change.type().isStoredAsChange()) {
             // Their doctor reports repeated removals, and their recorder takes any other status for a lost instance.
             json.put("event", EventType.CHANGED.text()).put("status", Status.DRAINING.text());
             json.put(change.type().text(), true);
@@ -46,7 +46,7 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
     }
 
     private static EventType typeOf(JsonReader json) {
-        return Stream.of(EventType.CONFIRMED, EventType.SPLIT, EventType.FAILOVER, EventType.SITE)
+        return Stream.of(EventType.CONFIRMED, EventType.SPLIT, EventType.FAILOVER, EventType.SITE, EventType.PROTECT)
                 .filter(type -> json.flag(type.text()))
                 .findFirst()
                 .orElseGet(() -> EventType.parse(json.text("event")));
@@ -65,7 +65,7 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
                 json.text("instance"),
                 json.text("address"),
                 type,
-                type.concernsSites() ? Status.PASSING : Status.parse(json.text("status")),
+                type.isStoredAsChange() ? Status.PASSING : Status.parse(json.text("status")),
                 json.text("agent"),
                 json.text("reason"),
                 json.text("user"),

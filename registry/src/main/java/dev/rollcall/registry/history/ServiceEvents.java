@@ -60,22 +60,26 @@ final class ServiceEvents {
         Pair pair = change.pair();
         ServiceRules rules = change.deleted() ? ServiceRules.NONE : ServiceRules.decode(pair.value());
         boolean isDefault = service.equals(InstanceChange.SITES);
-        boolean failover =
-                isDefault || EventType.FAILOVER.text().equals(fields(change).getValue("changed"));
+        Object changed = fields(change).getValue("changed");
+        EventType type = isDefault || EventType.FAILOVER.text().equals(changed)
+                ? EventType.FAILOVER
+                : EventType.PROTECT.text().equals(changed) ? EventType.PROTECT : EventType.SPLIT;
         String reason =
                 rules.split().isEmpty() ? "the split has ended" : rules.split().toString();
         if (!rules.problem().isEmpty()) {
             reason = "the rules are ignored: " + rules.problem();
-        } else if (failover) {
+        } else if (type == EventType.FAILOVER) {
             reason = (isDefault ? "the default rule is " : "the rule is ")
                     + Objects.toString(rules.failover(), "removed");
+        } else if (type == EventType.PROTECT) {
+            reason = "the rule is " + (rules.protectBelow() == 0 ? "removed" : "--below " + rules.protectBelow() + "%");
         } else if (change.deleted()) {
             reason = "all rules of the service are deleted";
         }
         if (rules.isEmpty() && !change.deleted() && ended.size() < MAX_ENDED) {
             ended.add(service);
         }
-        return event(pair, service, "", failover ? EventType.FAILOVER : EventType.SPLIT, reason, rules.user());
+        return event(pair, service, "", type, reason, rules.user());
     }
 
     private @Nullable InstanceChange site(Change change) {

@@ -105,6 +105,24 @@ class SiteHistoryTest {
     }
 
     @Test
+    void recordsTheRuleThatKeepsFailingInstances() {
+        start();
+        store.put(ServiceRules.key("web"), "{\"split\":{},\"protectBelow\":50,\"changed\":\"protect\"}");
+        store.put(ServiceRules.key("web"), "{\"split\":{},\"changed\":\"protect\"}");
+        store.delete(ServiceRules.key("web"));
+        assertEquals(
+                List.of("protect: the rule is removed", "protect: the rule is --below 50%"), awaitEvents("web", 2));
+    }
+
+    @Test
+    void storesThatRuleAsAnEventThatEarlierReleasesKnow() {
+        var change = new InstanceChange(1, "web", "", "", EventType.PROTECT, Status.PASSING, "", "", "", "", "");
+        HistoryEvent event = HistoryEvent.of(1, 1, false, change);
+        assertEquals("changed", event.encode().getString("event"));
+        assertEquals(event, HistoryEvent.decode(event.encode()));
+    }
+
+    @Test
     void failoverBeyondTheLimitWaitsForRoom() {
         for (int i = 1; i < ActiveFailovers.MAX_KEYS; i++) {
             copy("s" + i);

@@ -16,7 +16,7 @@ import java.util.Map;
  * @param id instance id, unique within the service; used as key by the load balancer
  * @param address host name or IP address
  * @param port 1 to 65535
- * @param status {@code passing} or {@code warning}
+ * @param status {@code passing}, {@code warning} or {@code suspect}; {@code critical} while {@code rollcall protect} keeps it
  * @param zone empty if not set
  * @param tags tags of the instance
  * @param meta metadata of the instance

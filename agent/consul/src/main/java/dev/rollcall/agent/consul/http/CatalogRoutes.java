@@ -184,7 +184,7 @@ record CatalogRoutes(
     void health(RoutingContext context) {
         boolean onlyPassing = Parameters.flag(context, "passing");
         Predicate<ServiceEntry> passing =
-                entry -> Check.worst(entry.allChecks()).equals(Check.PASSING);
+                entry -> entry.isKept() || Check.worst(entry.allChecks()).equals(Check.PASSING);
         Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
         String filter = context.request().getParam("filter", "");
         boolean namesAgent = filter.toLowerCase(Locale.ROOT).contains("serf");

@@ -39,6 +39,8 @@ record Check(
 
     private static final Pattern REPORTED = Pattern.compile("(ttl [0-9]+m?s|fixed status): ");
     private static final String MAINTENANCE_PREFIX = "_service_maintenance:";
+    private static final String KEPT_NOTE = "The rule 'rollcall protect' keeps this instance in the lists, because too"
+            + " few instances of the service pass their checks.";
     private static final String SUSPECT_NOTE = "The agent of this instance no longer renews its registration. The"
             + " instance stays listed because most instances of the service were lost at the same time.";
 
@@ -84,7 +86,7 @@ record Check(
             String name = check.name().isEmpty() ? defaultName(entry.name()) : check.name();
             String failure = status == Status.DRAINING ? "" : output(check, reason);
             String output = checkStatus.equals(PASSING) ? check.output() : failure;
-            checks.add(new Check(entry, check.id(), name, checkStatus, note(status), output, consulType(check.type())));
+            checks.add(new Check(entry, check.id(), name, checkStatus, note(entry), output, consulType(check.type())));
         }
         if (status == Status.DRAINING) {
             String id = MAINTENANCE_PREFIX + entry.id();
@@ -101,7 +103,7 @@ record Check(
         }
         if (checks.isEmpty() || !explained) {
             String id = (checks.isEmpty() ? "service:" : "status:") + entry.id();
-            checks.add(new Check(entry, id, defaultName(entry.name()), own, note(status), reason, ""));
+            checks.add(new Check(entry, id, defaultName(entry.name()), own, note(entry), reason, ""));
         }
         return checks;
     }
@@ -131,7 +133,11 @@ record Check(
         return status.getsTraffic() ? PASSING : CRITICAL;
     }
 
-    private static String note(Status status) {
+    private static String note(ServiceEntry entry) {
+        if (entry.isKept()) {
+            return KEPT_NOTE;
+        }
+        Status status = entry.instance().status();
         boolean healthy = status == Status.PASSING || status == Status.WARNING;
         return status.getsTraffic() && !healthy ? SUSPECT_NOTE : "";
     }

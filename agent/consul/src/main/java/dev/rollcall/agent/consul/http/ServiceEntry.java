@@ -1,6 +1,7 @@
 package dev.rollcall.agent.consul.http;
 
 import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceAttributes;
@@ -77,6 +78,11 @@ record ServiceEntry(
         ServiceAttributes weighted = details.attributes().withWeights(new StatusWeights(weight, weight));
         Instance shown = instance.withDetails(details.withAttributes(weighted));
         return new ServiceEntry(shown, attributes, node, index, definitions, weight == 0);
+    }
+
+    /** Whether the instance may get traffic although its checks are critical. */
+    boolean isKept() {
+        return instance.details().failure() == Failure.KEPT;
     }
 
     JsonObject definitionOf(String check) {

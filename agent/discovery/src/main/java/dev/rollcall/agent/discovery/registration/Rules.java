@@ -29,7 +29,7 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Sets and ends splits and rules of failover. Each change replaces one of the two, and completes when lookups at this agent show it. Thread-safe. */
+/** Sets and ends the {@link ServiceRules}. Each change replaces one rule, keeps the others, and completes when lookups at this agent show it. Thread-safe. */
 public record Rules(EndpointTable table) {
     /** Stands for the default rule in place of a service. */
     public static final String DEFAULT = "";
@@ -96,6 +96,12 @@ public record Rules(EndpointTable table) {
             }
             return change(permit, service, EventType.FAILOVER, rules -> rules.withFailover(rule, permit.userOrAgent()));
         });
+    }
+
+    /** Sets {@link ServiceRules#protectBelow}; 0 ends the rule. */
+    public Future<ServiceView> setProtectBelow(Permit permit, String service, int percent) {
+        UnaryOperator<ServiceRules> set = rules -> rules.withProtectBelow(percent, permit.userOrAgent());
+        return permit.require(List.of(service)).compose(owner -> change(permit, service, EventType.PROTECT, set));
     }
 
     /** @param kind tells the history which of the rules has changed */

@@ -60,13 +60,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Routes that register and change instances and their traffic: {@code /v1/services/{name}/instances/{id}},
- * {@code /v1/services/{name}/split}, the rules of failover and {@code /v1/external}. */
+ * the rules of a service and {@code /v1/external}. */
 public final class InstanceRoutes {
     private static final int MAX_BODY_BYTES = 64 << 10;
     private static final int MAX_DEFINITION_BYTES = 512 << 10;
     private static final String INSTANCE = "/v1/services/:name/instances/:id";
 
     private static final String SPLIT = "/v1/services/:name/split";
+    private static final String PROTECT = "/v1/services/:name/protect";
     private static final List<String> OVERRIDE_FIELDS = List.of("drain", "weight", "tags", "reason", "until", "for");
 
     private static final List<String> FAILOVER_FIELDS = List.of("to", "below", "returnAfterSeconds", "tags", "force");
@@ -112,10 +113,14 @@ public final class InstanceRoutes {
 
         write(router.put(SPLIT), withBody(List.of("split", "force"), this::split));
         write(router.delete(SPLIT), context -> encodeSplit(rules.endSplit(permit(context), serviceOf(context))));
-        read(router.get(SPLIT), this::showSplit);
+        read(router.get(SPLIT), context -> encodeSplit(readRules(context)));
         router.route(SPLIT).handler(AllowedMethods.refuse("GET, HEAD, PUT, DELETE", Problem::send));
         mountFailover(router, "/v1/services/:name/failover", DiscoveryRoutes::serviceOf);
         mountFailover(router, "/v1/failover", context -> Rules.DEFAULT);
+        write(router.put(PROTECT), withBody(List.of("below"), (context, body) -> protect(context, percentOf(body))));
+        write(router.delete(PROTECT), context -> protect(context, 0));
+        read(router.get(PROTECT), context -> readRules(context).map(TrafficReport::ofProtect));
+        router.route(PROTECT).handler(AllowedMethods.refuse("GET, HEAD, PUT, DELETE", Problem::send));
         write(router.post("/v1/external"), withBody(ExternalBody.FIELDS, this::register));
         read(router.get("/v1/external"), this::list);
         router.route("/v1/external").handler(AllowedMethods.refuse("GET, HEAD, POST", Problem::send));
@@ -292,9 +297,25 @@ public final class InstanceRoutes {
         return encodeSplit(rules.set(permit(context), serviceOf(context), split, body.flag("force")));
     }
 
-    private Future<JsonObject> showSplit(RoutingContext context) {
+    private static int percentOf(RequestBody body) {
+        if (body.source().getValue("below") instanceof Number given
+                && given.doubleValue() == given.intValue()
+                && given.intValue() >= 1
+                && given.intValue() <= 100) {
+            return given.intValue();
+        }
+        throw RequestBody.invalid(
+                "below has to be a whole percentage from 1 to 100, as in {\"below\":50}; DELETE ends the rule");
+    }
+
+    private Future<JsonObject> protect(RoutingContext context, int percent) {
+        return rules.setProtectBelow(permit(context), serviceOf(context), percent)
+                .map(TrafficReport::ofProtect);
+    }
+
+    private Future<ServiceView> readRules(RoutingContext context) {
         String service = serviceOf(context);
-        return encodeSplit(ReadScope.of(ApiRequest.of(context)).read(service, () -> rules.read(service)));
+        return ReadScope.of(ApiRequest.of(context)).read(service, () -> rules.read(service));
     }
 
     private static Future<JsonObject> encodeSplit(Future<ServiceView> service) {

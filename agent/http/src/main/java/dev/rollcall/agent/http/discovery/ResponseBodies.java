@@ -59,7 +59,7 @@ final class ResponseBodies {
     /** Adds the counts of the second summary to those of the first. The index is the same on all pages. */
     private static JsonObject sum(JsonObject first, JsonObject second) {
         second.forEach(field -> {
-            if (field.getValue() instanceof Integer count) {
+            if (field.getValue() instanceof Integer count && !field.getKey().equals("protectBelow")) {
                 first.put(field.getKey(), first.getInteger(field.getKey(), 0) + count);
             } else if (field.getKey().equals("tags") && field.getValue() instanceof JsonArray tags) {
                 JsonArray known = first.getJsonArray("tags", new JsonArray());
@@ -85,7 +85,7 @@ final class ResponseBodies {
             record.put("unconfirmed", doubt.reason().text());
         }
         if (doubt.reach() != Doubt.Reach.UNKNOWN) {
-            record.put("reachable", doubt.reach() == Doubt.Reach.REACHED);
+            record.put("reachable", !isUnreachable(instance));
         }
         int weight = instance.effectiveWeight();
         return weight == instance.weight() ? record : record.put("effectiveWeight", weight);
@@ -116,14 +116,24 @@ final class ResponseBodies {
         if (!doubts.isEmpty()) {
             service.put("unconfirmed", doubts);
         }
-        long unreachable = view.instances().stream()
-                .filter(one -> one.details().doubt().reach().hasFailed())
-                .count();
-        if (unreachable > 0) {
-            service.put("unreachable", (int) unreachable);
-        }
+        putCount(service, "unreachable", (int)
+                view.instances().stream().filter(ResponseBodies::isUnreachable).count());
+        putCount(service, "portOpen", TrafficReport.withOpenPort(view));
+        putCount(service, "kept", TrafficReport.kept(view));
         putTags(service, view.instances().stream().flatMap(instance -> instance.tags().stream()));
         return view.isProtected() ? service.put("protected", true).put("suspects", view.suspects()) : service;
+    }
+
+    /** A port that has opened again is reachable, although its instance has a low rank. */
+    private static boolean isUnreachable(Instance instance) {
+        Doubt.Reach reach = instance.details().doubt().reach();
+        return reach.hasFailed() && reach != Doubt.Reach.REOPENED;
+    }
+
+    private static void putCount(JsonObject summary, String field, int count) {
+        if (count > 0) {
+            summary.put(field, count);
+        }
     }
 
     private static void putTags(JsonObject summary, Stream<String> tags) {

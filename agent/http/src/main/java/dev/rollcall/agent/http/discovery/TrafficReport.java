@@ -1,11 +1,13 @@
 package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.registry.model.Failover;
+import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Rank;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Split;
+import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -43,6 +45,9 @@ final class TrafficReport {
         if (failover != null) {
             json.put("failover", failover.encode());
         }
+        if (rules.protectBelow() > 0) {
+            json.put("protectBelow", rules.protectBelow());
+        }
         return rules.problem().isEmpty() ? json : json.put("rulesProblem", rules.problem());
     }
 
@@ -55,10 +60,43 @@ final class TrafficReport {
                 .put("failedOverTo", view.failsOverTo());
     }
 
-    /** Adds the share of an instance, and why it has none. */
+    /** Returns the rule that keeps failing instances, and the numbers that show whether it applies. */
+    static JsonObject ofProtect(ServiceView view) {
+        JsonObject json = JsonObject.of(
+                        "service", view.name(), "below", view.rules().protectBelow())
+                .put("healthy", count(view.instances(), one -> one.status().getsTraffic()))
+                .put("critical", count(view.instances(), one -> one.status() == Status.CRITICAL))
+                .put("portOpen", withOpenPort(view))
+                .put("kept", kept(view));
+        return view.rules().problem().isEmpty()
+                ? json
+                : json.put("rulesProblem", view.rules().problem());
+    }
+
+    /** Counts the critical instances that the rule could keep. */
+    static int withOpenPort(ServiceView view) {
+        return count(view.instances(), one -> one.details().failure() != Failure.NONE);
+    }
+
+    /** Counts the critical instances that get traffic. */
+    static int kept(ServiceView view) {
+        return count(view.routed().endpoints(), one -> one.details().failure() == Failure.KEPT);
+    }
+
+    private static int count(List<Instance> instances, Predicate<Instance> which) {
+        return (int) instances.stream().filter(which).count();
+    }
+
+    /** Adds the share of an instance, and why it has none, or has one although it is critical. */
     JsonObject addShare(Instance instance, JsonObject json) {
         int weight = weightsById.getOrDefault(instance.id(), 0);
         json.put("share", percent(weight));
+        if (weight > 0 && instance.status() == Status.CRITICAL) {
+            json.put(
+                    "kept",
+                    "fewer than " + view.rules().protectBelow()
+                            + " % of the instances pass their checks, and its port accepts connections");
+        }
         return weight > 0 ? json : json.put("noTraffic", Rank.explain(instance, split));
     }
 

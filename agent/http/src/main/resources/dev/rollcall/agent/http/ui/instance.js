@@ -13,7 +13,7 @@ const SHOWN_META = 4;
  *     tag?: string }} Check
  * @typedef {import('./override.js').Changeable & { address: string, port: number, status: string, zone: string, ttl: number,
  *     meta: Record<string, string>, agent: { id: string }, checks?: Check[], reason?: string, external?: boolean, imported?: boolean,
- *     effectiveWeight?: number, site?: string, share: number, noTraffic?: string, ports?: Record<string, number>,
+ *     effectiveWeight?: number, site?: string, share: number, noTraffic?: string, kept?: string, ports?: Record<string, number>,
  *     unconfirmed?: string, reachable?: boolean, users?: { registration?: string, drain?: string } }} Instance
  *
  * @typedef {object} Card
@@ -104,7 +104,8 @@ export function instanceCard(card, actions) {
     reason && !explained && h(draining ? 'p' : 'pre', { class: draining ? 'summary' : 'reason' }, reason),
     override && overrideNote(override, actions && (() => actions.end(instance))),
     h('dl', {},
-      fact('Traffic', h('strong', {}, percent(instance.share)), instance.noTraffic && h('small', {}, ` because ${instance.noTraffic}`)),
+      fact('Traffic', h('strong', {}, percent(instance.share)), instance.noTraffic && h('small', {}, ` because ${instance.noTraffic}`),
+        instance.kept && h('small', {}, ` because ${instance.kept}`)),
       instance.site && fact('Site', instance.site),
       fact('Zone', instance.zone || '–'),
       fact('Weight', String(instance.effectiveWeight ?? instance.weight),

@@ -5,6 +5,7 @@ import { compareNames, confirm, count, h, hasWords, notice, plain, search, showM
 import { timeline } from './history.js';
 import { instanceCard } from './instance.js';
 import { changeDialog, drainDialog, endDialog, instancePath, problem, undoDialog } from './override.js';
+import { endProtectDialog, protectDialog, protectPanel } from './protect.js';
 import { instanceSearch } from './services.js';
 import { failoverPanel } from './sites.js';
 import { drainWarning, endSplitDialog, splitDialog, splitPanel } from './split.js';
@@ -30,6 +31,7 @@ export function serviceView(shared, name) {
   const refusal = h('div');
   const rule = h('div');
   const split = h('div');
+  const keeping = h('div');
   const body = h('div', { class: 'instances' });
   const rest = h('div', { class: 'rest' });
   const path = `v1/services/${encodeURIComponent(name)}`;
@@ -39,6 +41,7 @@ export function serviceView(shared, name) {
   let instances;
   let rules;
   let failover;
+  let protect;
   /** The other sites whose copies are among the instances. */
   let otherSites = [];
   /** Lease IDs by instance. */
@@ -69,8 +72,8 @@ export function serviceView(shared, name) {
     }
     loading = true;
     try {
-      const [service, agent, stored, ruled] = await Promise.all([
-        get(`${path}?all=true`), get('v1/agent'), get(`${path}/split`), get(`${path}/failover`)]);
+      const [service, agent, stored, ruled, kept] = await Promise.all([
+        get(`${path}?all=true`), get('v1/agent'), get(`${path}/split`), get(`${path}/failover`), get(`${path}/protect`)]);
       if (service.service !== name && !closed) {
         // The address has the registered name, but keys and events have the label.
         location.replace(`#/services/${service.service}`);
@@ -81,6 +84,7 @@ export function serviceView(shared, name) {
       instances = service.instances;
       rules = stored;
       failover = ruled;
+      protect = kept;
       otherSites = service.failedOverTo ?? ruled.failedOverTo;
       failure = undefined;
       // The store may not respond, so the instances do not wait for their leases.
@@ -138,6 +142,7 @@ export function serviceView(shared, name) {
       ...(failure ? [h('div', { class: 'alert' }, h('p', {}, h('strong', {}, 'The instances may be outdated: '), failure.message))] : []));
     update(rule, [failover], () => 'failover', failoverPanel);
     update(split, [rules], () => 'split', shown => splitPanel(shown, actions));
+    update(keeping, [protect], () => 'protect', shown => protectPanel(shown, actions));
     update(body, found.slice(0, limit).map(describe), card => card.instance.id, card => instanceCard(card, isCopy(card.instance) ? undefined : actions));
     rest.replaceChildren(...(found.length
       ? showMore(found.length, limit, () => { limit += PAGE; draw(); })
@@ -179,6 +184,8 @@ export function serviceView(shared, name) {
     drain: instance => drainDialog(instance, drainWarning(instance, instances, failover.failover.to)).then(load),
     split: () => splitDialog(shared.nameOf(name), rules, instances).then(load),
     endSplit: () => endSplitDialog(shared.nameOf(name), rules).then(load),
+    protect: () => protectDialog(shared.nameOf(name), protect).then(load),
+    endProtect: () => endProtectDialog(shared.nameOf(name), protect).then(load),
     change: instance => changeDialog(instance).then(load),
     undo: instance => undoDialog(instance).then(load),
     end: instance => endDialog(instance).then(load),
@@ -233,7 +240,7 @@ export function serviceView(shared, name) {
       warning,
       refusal,
       h('div', { class: 'columns' },
-        h('div', {}, rule, split, body, rest),
+        h('div', {}, rule, split, keeping, body, rest),
         h('aside', {}, h('h2', {}, 'History'), events.element))),
     changed(names) {
       if (names.has(name)) {

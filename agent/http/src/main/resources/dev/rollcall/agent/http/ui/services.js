@@ -45,6 +45,7 @@ function serviceRow({ service, matching }) {
       h('a', { href: `#/services/${service.name}`, 'data-row': true }, shownName(service)),
       service.endpoints === 0 && h('small', { class: 'problem' }, 'no endpoints'),
       service.failedOverTo && h('small', { class: 'problem' }, `fails over to ${service.failedOverTo.join(', ')}`),
+      service.kept && h('small', { class: 'problem' }, `${service.kept} critical kept`),
       service.unreachable && h('small', { class: 'problem' }, `${service.unreachable} unreachable`),
       Object.entries(service.unconfirmed ?? {})
         .map(([reason, number]) => h('small', { title: doubtText(reason) }, `${number} unconfirmed (${reason})`)),

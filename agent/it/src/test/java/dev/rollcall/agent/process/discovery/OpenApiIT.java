@@ -64,6 +64,8 @@ class OpenApiIT {
             POST /v1/services/web/instances/ext/override {'drain':false,'weight':null}
             GET /v1/services/web/instances/ext/checks
             PUT /v1/services/web/split {'split':{'blue':10,'green':0},'force':true}
+            PUT /v1/services/web/protect {'below':50}
+            GET /v1/services/web/protect
             GET /v1/services/web/split
             GET /v1/forecast?lost=a
             PUT /v1/services/web/failover {'to':['west'],'below':2,'returnAfterSeconds':5,'tags':['blue'],'force':true}
@@ -86,6 +88,7 @@ class OpenApiIT {
             POST /dns-query DNS_MESSAGE
             DELETE /v1/services/web/instances/ext/override?reason=done
             DELETE /v1/services/web/split
+            DELETE /v1/services/web/protect
             DELETE /v1/services/web/failover
             DELETE /v1/services/web/instances/Own_1
             DELETE /v1/external/web/ext

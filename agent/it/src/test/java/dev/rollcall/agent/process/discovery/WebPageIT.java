@@ -275,6 +275,20 @@ class WebPageIT {
             submit(browser, "End split");
             awaitText(browser, "50 %");
 
+            browser.click("//button[.='Keep failing instances']");
+            submit(browser, "Keep failing instances");
+            for (String id : List.of("w1", "w2")) {
+                agent.put(DnsAgent.instance("web", id, "127.0.0.1", 80)
+                        .put("status", "critical")
+                        .put("portOpen", true));
+            }
+            awaitText(browser, "Traffic goes to 2 critical instances");
+            awaitText(browser, "because fewer than 50 % of the instances pass");
+            browser.click("//button[.='Stop keeping']");
+            submit(browser, "Stop keeping");
+            awaitText(browser, "because it is critical");
+            agent.put("web", "w1", "127.0.0.1", 80);
+
             put(address, "rollcall/instances/web/.rules", "broken");
             awaitText(browser, "The stored rules are ignored");
             agent.delete("web", "w2");
