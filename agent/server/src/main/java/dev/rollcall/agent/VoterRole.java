@@ -56,6 +56,8 @@ final class VoterRole implements AgentRole {
     private final Backend withLocks;
     private final AutoCompactor compactor;
     private final @Nullable Backups backups;
+    private final LeaderStability stability = new LeaderStability(() -> member().lateHeartbeats());
+    private volatile long sampleTimer = -1;
     private volatile long leaderSinceNanos = System.nanoTime();
     private volatile boolean excluded;
 
@@ -115,6 +117,11 @@ final class VoterRole implements AgentRole {
         pool.add(Part.INDEX, StoreViews.of(member.state())::indexBytes);
         pool.add(Part.STREAMS, open::reservedBytes);
         PauseLimit.ofThisProcess().setElectionTimeout(config.cluster().timing().electionMs());
+        metrics.gauge("rollcall_recent_elections", stability::recentElections)
+                .help("Elections of a leader that this member has seen in the last 10 minutes.");
+        metrics.gauge("rollcall_recent_leader_stalls", stability::recentStalls)
+                .help(
+                        "Times in the last 10 minutes that this member, as the leader, sent no heartbeat for two intervals.");
         metrics.gauge("rollcall_heap_pool_free_bytes", pool::freeBytes)
                 .help("Memory that the lasting data of this member may still take.");
     }
@@ -133,6 +140,7 @@ final class VoterRole implements AgentRole {
             public void leaderChanged(SoftState now) {
                 super.leaderChanged(now);
                 leaderSinceNanos = System.nanoTime();
+                stability.leaderChanged(now);
                 if (now.leader() == 0) {
                     log.debug("no leader in term {}", now.term());
                 } else {
@@ -233,6 +241,7 @@ final class VoterRole implements AgentRole {
     public Future<Void> start() {
         return member.start().onSuccess(v -> {
             compactor.start(vertx);
+            sampleTimer = vertx.setPeriodic(LeaderStability.SAMPLE_MS, id -> stability.sample());
             if (backups != null) {
                 backups.start();
             }
@@ -245,6 +254,7 @@ final class VoterRole implements AgentRole {
             backups.stop();
         }
         compactor.stop(vertx);
+        vertx.cancelTimer(sampleTimer);
         backend.close();
         member.stop();
         HeapPool.ofThisProcess().remove(Part.INDEX);
