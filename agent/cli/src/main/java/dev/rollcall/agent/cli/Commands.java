@@ -56,6 +56,7 @@ public final class Commands implements CommandRunner {
             SetCommand.class,
             SplitCommand.class,
             FailoverCommand.class,
+            ProtectCommand.class,
             SiteCommand.class,
             RunCommand.class,
             TemplateCommand.class,

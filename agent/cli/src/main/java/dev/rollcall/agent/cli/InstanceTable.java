@@ -71,8 +71,13 @@ final class InstanceTable {
         List<String> notes = new ArrayList<>(describe(instance.child("override")));
         if (instance.has("noTraffic")) {
             notes.add(0, "no traffic: " + instance.text("noTraffic"));
+        } else if (instance.has("kept")) {
+            notes.add(0, "gets traffic by 'rollcall protect': " + instance.text("kept"));
         } else if (instance.has("share") && instance.has("reachable") && !instance.flag("reachable")) {
             notes.add(0, "unreachable, and listed as the last resort because there is no better endpoint");
+        }
+        if (instance.has("flapping")) {
+            notes.add("flapping: " + instance.text("flapping"));
         }
         String status = instance.text("status");
         // The reason of such a record repeats that of the override.

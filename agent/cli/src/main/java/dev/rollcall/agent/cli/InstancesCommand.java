@@ -1,9 +1,12 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.cli.doctor.Flapping;
 import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.Target;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +33,12 @@ import picocli.CommandLine.Parameters;
             "         rollcall instances --filter 'zone == \"eu-1\" and meta.version != \"7\"'"
         })
 final class InstancesCommand extends RemoteCommand implements Runnable {
+    /** The history needs the store, and the list must not wait long for it. */
+    private static final Duration HISTORY_TIMEOUT = Duration.ofSeconds(2);
+
+    /** A live table reads the history less often than the list. */
+    private static final Duration HISTORY_INTERVAL = Duration.ofSeconds(15);
+
     @Parameters(
             arity = "0..1",
             paramLabel = "SERVICE",
@@ -43,6 +52,9 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
             names = "--watch",
             description = "keeps the table up to date until interrupted; as JSON, prints one line for each change")
     private boolean watch;
+
+    private List<Flapping> flapping = List.of();
+    private long nextHistoryNanos = System.nanoTime();
 
     @Override
     public void run() {
@@ -68,6 +80,7 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
                 : http.instances(service, filter, warnings);
         SplitCommand.warnIfIgnored(RegisteredNames.service(listing), listing, warnings);
         addChecks(listing.children("instances"), http);
+        addFlapping(listing, http);
         return listing;
     }
 
@@ -122,6 +135,34 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
         StringBuilder summary = new StringBuilder();
         statuses.forEach((status, count) -> summary.append(count + " " + status + ", "));
         return new LiveView.Frame(format(listing), summary + "Ctrl-C ends", String.join("; ", warnings));
+    }
+
+    /** Marks the instances of this site whose checks keep changing. */
+    private void addFlapping(JsonReader listing, AgentHttp http) {
+        List<JsonReader> local = AgentHttp.localInstances(listing).toList();
+        if (local.isEmpty() || !filter.site.isBlank() || Target.namesSite(service)) {
+            return;
+        }
+        boolean withoutStore =
+                local.stream().anyMatch(one -> List.of("no-store", "saved").contains(one.text("unconfirmed")));
+        if (!withoutStore && System.nanoTime() - nextHistoryNanos >= 0) {
+            flapping = readFlapping(listing.text("service"), http);
+            nextHistoryNanos = System.nanoTime() + HISTORY_INTERVAL.toNanos();
+        }
+        for (Flapping found : flapping) {
+            local.stream().filter(found::concerns).forEach(one -> one.source().put("flapping", found.describe()));
+        }
+    }
+
+    /** @param label empty for all services */
+    private static List<Flapping> readFlapping(String label, AgentHttp http) {
+        String path = (label.isEmpty() ? "/v1" : "/v1/services/" + label) + "/history?since=1h&limit=1000";
+        try {
+            return Flapping.find(
+                    http.send("GET", path, "", null, HISTORY_TIMEOUT).children("events"), Instant.now());
+        } catch (CommandException unknown) {
+            return List.of();
+        }
     }
 
     /** Adds the check results to the instances that the queried agent registered. */

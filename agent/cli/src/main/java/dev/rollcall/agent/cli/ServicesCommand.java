@@ -34,6 +34,7 @@ final class ServicesCommand extends RemoteCommand implements Runnable {
                 "ENDPOINTS",
                 "INSTANCES",
                 "SUSPECTS",
+                "KEPT",
                 "SPLIT",
                 "FAILED OVER TO",
                 "UNCONFIRMED",
@@ -44,12 +45,14 @@ final class ServicesCommand extends RemoteCommand implements Runnable {
                     service.source().getValue("endpoints"),
                     service.source().getValue("instances"),
                     service.source().getValue("suspects"),
+                    service.has("kept") ? service.number("kept") : "",
                     Table.pairs(service.object("split")),
                     String.join(",", service.texts("failedOverTo")),
                     Table.pairs(service.object("unconfirmed")),
                     service.source().getValue("unreachable"));
         }
-        table.omitEmpty("SPLIT", "FAILED OVER TO", "UNCONFIRMED", "UNREACHABLE").print(out());
+        table.omitEmpty("KEPT", "SPLIT", "FAILED OVER TO", "UNCONFIRMED", "UNREACHABLE")
+                .print(out());
         DoubtNotes.explain(services.stream().flatMap(service -> service.object("unconfirmed").fieldNames().stream()))
                 .forEach(out()::println);
         services.stream().filter(service -> service.has("suspects")).forEach(this::explain);
@@ -64,6 +67,9 @@ final class ServicesCommand extends RemoteCommand implements Runnable {
         if (critical > 0) {
             String name = RegisteredNames.ofSummary(service) + (filter.site.isBlank() ? "" : "@" + filter.site);
             report(name + " has " + critical + " critical " + (critical == 1 ? "instance" : "instances")
+                    + (service.has("kept")
+                            ? ", and 'rollcall protect' keeps " + service.number("kept") + " in the lists"
+                            : "")
                     + ": see rollcall instances " + name);
         }
     }

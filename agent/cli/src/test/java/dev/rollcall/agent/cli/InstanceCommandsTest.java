@@ -87,6 +87,13 @@ class InstanceCommandsTest {
                 "set orders o-1|give --weight, --tag or --reset",
                 "set orders o-1 --reset --weight 1|--reset takes no other change",
                 "set orders o-1 --tag a --no-tags|contradict each other",
+                "protect --below 50%|name the service",
+                "protect --off|name the service",
+                "protect web --below 50% --off|only one of",
+                "protect web --below 0%|from 1% to 100%",
+                "protect web --below 101%|from 1% to 100%",
+                "protect web --below 2|from 1% to 100%",
+                "protect web --below 12.5%|from 1% to 100%",
                 "doctor --if-lost=|needs the name of a zone",
                 "doctor --if-lost ,|needs the name of a zone",
                 "doctor --if-lost a --upgrading|different examinations",
@@ -97,6 +104,34 @@ class InstanceCommandsTest {
     void refusesInvalidArgumentsWithoutRequest(String line, String message) {
         assertTrue(run(2, line).contains(message), () -> output.toString(UTF_8));
         assertEquals(List.of(), changes);
+    }
+
+    @Test
+    void setsAndRemovesTheRuleThatKeepsFailingInstances() {
+        assertTrue(run(1, "protect web").contains("older than 0.5.0"), () -> output.toString(UTF_8));
+        responses.put("PUT /v1/services/web/protect", "{'below':100,'healthy':1,'critical':2,'kept':2}");
+        responses.put("DELETE /v1/services/web/protect", "{'below':0}");
+        responses.put("GET /v1/agents", "{'agents':[{'id':'c1','state':'alive','version':'0.4.0'}]}");
+        String text = run(0, "protect web --below 100%");
+        assertTrue(text.matches("(?s).*\nweb +100% +1 +2 +2\n.*before 0.5.0.*upgrade c1\n"), text);
+        assertEquals("web keeps no failing instances\n", run(0, "protect web --off"));
+        assertEquals(List.of("PUT /v1/services/web/protect {'below':100}", "DELETE /v1/services/web/protect"), changes);
+    }
+
+    @Test
+    void instancesSayWhyTheyAreKeptAndWhetherTheyFlap() {
+        responses.put(
+                "GET /v1/services/web?all=true",
+                "{'service':'web','instances':[{'id':'w-1','status':'critical','share':50,'kept':'few pass'},"
+                        + "{'id':'w-2','status':'passing','share':50,'unconfirmed':'agent-missing'}]}");
+        String text = run(0, "instances web");
+        assertTrue(text.contains("w-1: gets traffic by 'rollcall protect': few pass"), text);
+        assertTrue(text.contains("unconfirmed (agent-missing): its agent is missing"), text);
+        responses.put(
+                "GET /v1/services/web/history?since=1h&limit=1000",
+                "{'events':[{'instance':'w-2','event':'critical','count':9,'time':'" + Instant.now() + "'}]}");
+        text = run(0, "instances web");
+        assertTrue(text.contains("w-2: flapping: its status changed 9 times") && !text.contains("w-1: flap"), text);
     }
 
     @Test

@@ -16,6 +16,7 @@ public record CheckOutcome(String name, String summary, boolean skipped, List<Fi
     static final String SITES = "sites";
 
     static final String RULES = "rules";
+    static final String STALLS = "stalls";
 
     private static final Set<String> TRANSIENT = Set.of("agents", "leader", "data");
 
@@ -29,7 +30,7 @@ public record CheckOutcome(String name, String summary, boolean skipped, List<Fi
 
     /** Whether the findings of this check are problems, and not only warnings. */
     public boolean isDecisive() {
-        return !Set.of(REQUESTS, SITES, RULES).contains(name);
+        return !Set.of(REQUESTS, SITES, RULES, STALLS).contains(name);
     }
 
     /** Whether there is a problem that can pass by itself within seconds, such as an election. */

@@ -60,6 +60,8 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
         }
         List<CheckOutcome> all = new ArrayList<>(List.of(agents));
         CHECKS.forEach(check -> all.add(check.apply(report)));
+        MemberChecks.elections(report).ifPresent(all::add);
+        MemberChecks.stalls(report).ifPresent(all::add);
         AgentChecks.admission(report).ifPresent(all::add);
         SiteChecks.links(report).ifPresent(all::add);
         SiteChecks.warnings(report).ifPresent(all::add);

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,6 +20,11 @@ final class MemberChecks {
     private static final double FULL = 0.8;
     /** A member needs space for a second copy of its store, and refuses writes below 64 MiB. */
     private static final long RESERVE_BYTES = 256L << 20;
+
+    private static final int FREQUENT_ELECTIONS = 4;
+    private static final int FREQUENT_STALLS = 10;
+    private static final String RECENTLY = " in the last 10 minutes";
+    private static final String PAUSES = "CPU limits, swapping, long garbage collections";
 
     private MemberChecks() {}
 
@@ -44,6 +50,41 @@ final class MemberChecks {
                         "check that the voters reach each other at their peer URLs, and what 'Peers'"
                                 + " warns of in their logs");
         return CheckOutcome.of("leader", "", List.of(finding));
+    }
+
+    /** Is left out unless a member has seen several elections recently. */
+    static Optional<CheckOutcome> elections(ClusterReport report) {
+        long elections = report.agents().values().stream()
+                .mapToLong(agent -> (long) agent.metrics().value("rollcall_recent_elections"))
+                .max()
+                .orElse(0);
+        if (elections < 2) {
+            return Optional.empty();
+        }
+        // In a rolling restart, a member sees at most one election for each other voter.
+        boolean frequent = elections
+                >= Math.max(
+                        FREQUENT_ELECTIONS, report.labels(ListedMember::voter).size());
+        Finding finding = new Finding(
+                "the voters have elected a leader " + elections + " times" + RECENTLY
+                        + ", which delays writes and the removal of dead instances",
+                "check the voters for pauses (" + PAUSES + ") and their network for loss; if delays of a second are"
+                        + " normal there, raise --election-timeout");
+        return Optional.of(CheckOutcome.of("elections", elections + RECENTLY, frequent ? List.of(finding) : List.of()));
+    }
+
+    /** Is left out unless a leader keeps stalling. Stalls below the election timeout cause no election. */
+    static Optional<CheckOutcome> stalls(ClusterReport report) {
+        List<Finding> findings = new ArrayList<>();
+        report.agents().forEach((name, agent) -> {
+            double stalls = agent.metrics().value("rollcall_recent_leader_stalls");
+            if (stalls >= FREQUENT_STALLS) {
+                findings.add(new Finding(
+                        name + " has stalled " + (long) stalls + " times as the leader" + RECENTLY,
+                        "check its machine for " + PAUSES + "; 'rollcall move-leader' lets another voter lead"));
+            }
+        });
+        return findings.isEmpty() ? Optional.empty() : Optional.of(CheckOutcome.of(CheckOutcome.STALLS, "", findings));
     }
 
     static CheckOutcome voters(ClusterReport report) {

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Finds splits and rules of failover that cannot take effect, for {@code doctor} and for the commands that set them. */
+/** Finds rules of services that cannot take effect, for {@code doctor} and for the commands that set them. */
 public final class RuleChecks {
     /** The field in which {@link #collect} leaves its results. */
     private static final String PROBLEMS = "problems";
@@ -28,10 +28,24 @@ public final class RuleChecks {
                                 + FleetChecks.some(old));
     }
 
+    /** @param agents as in {@code /v1/agents} */
+    public static List<String> ofAgentsWithoutProtect(List<JsonReader> agents) {
+        List<String> old = running(agents, "0\\.[1-4]\\..*");
+        return old.isEmpty()
+                ? List.of()
+                : List.of(
+                        "agents before 0.5.0 ignore 'rollcall protect', and remove that rule when they change a split or a"
+                                + " failover: upgrade " + FleetChecks.some(old));
+    }
+
     static List<String> oldAgents(List<JsonReader> agents) {
+        return running(agents, "0\\.[12]\\..*");
+    }
+
+    private static List<String> running(List<JsonReader> agents, String versionPattern) {
         return agents.stream()
                 .filter(agent -> agent.text("state").equals("alive")
-                        && agent.text("version").matches("0\\.[12]\\..*"))
+                        && agent.text("version").matches(versionPattern))
                 .map(agent -> agent.text("id"))
                 .toList();
     }
@@ -84,18 +98,27 @@ public final class RuleChecks {
         return new JsonReader(sites.source().copy().put(PROBLEMS, new JsonArray(problems)));
     }
 
-    static Optional<CheckOutcome> warnings(ClusterReport report) {
-        List<String> problems = new ArrayList<>(report.sites().texts(PROBLEMS));
-        List<String> split = report.services().stream()
-                .filter(one -> one.has("split"))
+    /** Names the services that have a rule before each problem; returns none if no service has it. */
+    private static List<String> ofServicesWith(String rule, ClusterReport report, List<String> problems) {
+        List<String> names = report.services().stream()
+                .filter(one -> one.has(rule))
                 .map(RegisteredNames::ofSummary)
                 .toList();
-        if (!split.isEmpty()) {
-            ofOldAgents(report.listed()).forEach(problem -> problems.add(FleetChecks.some(split) + ": " + problem));
-        }
+        return names.isEmpty()
+                ? List.of()
+                : problems.stream()
+                        .map(problem -> FleetChecks.some(names) + ": " + problem)
+                        .toList();
+    }
+
+    static Optional<CheckOutcome> warnings(ClusterReport report) {
+        List<String> problems = new ArrayList<>(report.sites().texts(PROBLEMS));
+        problems.addAll(ofServicesWith("split", report, ofOldAgents(report.listed())));
+        problems.addAll(ofServicesWith("protectBelow", report, ofAgentsWithoutProtect(report.listed())));
         List<CheckOutcome.Finding> findings = problems.stream()
                 .map(problem -> new CheckOutcome.Finding(
-                        problem, "'rollcall split' and 'rollcall failover' show and change the rules"))
+                        problem,
+                        "'rollcall split', 'rollcall failover' and 'rollcall protect' show and change the rules"))
                 .toList();
         return findings.isEmpty() ? Optional.empty() : Optional.of(CheckOutcome.of(CheckOutcome.RULES, "", findings));
     }

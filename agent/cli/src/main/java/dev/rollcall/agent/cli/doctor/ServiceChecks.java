@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Checks of the registered services. */
 final class ServiceChecks {
@@ -62,7 +63,17 @@ final class ServiceChecks {
                 findings.add(new Finding(
                         name + " has no endpoint: " + unhealthy + example(service, "; "),
                         "see the failed checks with 'rollcall instances " + name
-                                + "', and their output with 'rollcall checks " + name + " ID'"));
+                                + "', and their output with 'rollcall checks " + name + " ID'"
+                                + protectAdvice(service)));
+            }
+            if (service.has("kept")) {
+                findings.add(new Finding(
+                        name + " sends traffic to " + service.number("kept")
+                                + " of its critical instances, because fewer than " + service.number("protectBelow")
+                                + " % pass their checks" + example(service, "; "),
+                        "repair what the checks report: see 'rollcall instances " + name
+                                + "'; if these instances must get" + " no traffic: 'rollcall protect " + name
+                                + " --off'"));
             }
         }
         report.agents().forEach((name, agent) -> {
@@ -90,6 +101,14 @@ final class ServiceChecks {
         int services = report.services().size();
         String summary = services + (services == 1 ? " service" : " services") + starting(report) + failures(report);
         return CheckOutcome.of("services", summary, findings);
+    }
+
+    /** Names the rule that would have kept an emptied service in the lists; empty if it would not help. */
+    private static String protectAdvice(JsonReader service) {
+        return service.has("portOpen") && !service.has("protectBelow")
+                ? "; if the instances still serve, as their open ports suggest, 'rollcall protect "
+                        + RegisteredNames.ofSummary(service) + " --below 50%' keeps them in the lists"
+                : "";
     }
 
     /** Returns nothing unless an agent has ignored a part of a request. */
@@ -155,7 +174,7 @@ final class ServiceChecks {
         return service.child("statuses").longNumber(status);
     }
 
-    /** Services whose instances register and vanish repeatedly. */
+    /** Services whose instances register and vanish repeatedly, or whose checks flap. */
     static CheckOutcome registrations(ClusterReport report) {
         Map<String, Map<String, List<JsonReader>>> removals = new TreeMap<>();
         for (JsonReader event : report.events()) {
@@ -181,7 +200,24 @@ final class ServiceChecks {
                 findings.add(repeatedRemovals(service, repeated.get(0), repeated.size() - 1));
             }
         });
+        Flapping.find(report.events(), report.time()).stream()
+                .collect(Collectors.groupingBy(
+                        one -> RegisteredNames.service(one.last()), TreeMap::new, Collectors.toList()))
+                .forEach((service, all) -> findings.add(flapping(service, all.get(0), all.size() - 1)));
         return CheckOutcome.of("registrations", "no instance comes and goes", findings);
+    }
+
+    /** @param others number of other instances of the service that flap */
+    private static Finding flapping(String service, Flapping worst, int others) {
+        String instance = worst.last().text("instance");
+        return new Finding(
+                instance + " of " + service + " is flapping: " + worst.describe()
+                        + (others == 0
+                                ? ""
+                                : "; " + others + " more of " + service + (others == 1 ? " flaps" : " flap")),
+                "see 'rollcall history " + service + " --instance " + instance
+                        + "'; each change reaches all clients, so"
+                        + " repair the instance, or give its check a longer timeout or a higher rise and fall");
     }
 
     /**

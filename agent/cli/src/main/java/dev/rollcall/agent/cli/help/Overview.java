@@ -12,7 +12,7 @@ public final class Overview {
     private static final List<Group> GROUPS = List.of(
             new Group("Run", "agent reload handover run template kubernetes"),
             new Group("Find services", "services instances checks history consumers xds"),
-            new Group("Change services", "register deregister drain set split failover"),
+            new Group("Change services", "register deregister drain set split failover protect"),
             new Group("Check the cluster", "doctor status members agents support-bundle"),
             new Group("Change the cluster", "member move-leader snapshot site"),
             new Group("Secure it", "certs auth token"),

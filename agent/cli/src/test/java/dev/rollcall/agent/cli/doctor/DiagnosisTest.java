@@ -27,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -684,6 +685,86 @@ class DiagnosisTest {
         assertContains(
                 "o-7 was registered and removed 4 times in the last hour, and 299 more of orders repeatedly -> see",
                 onlyProblem("registrations"));
+    }
+
+    /** Adds changes of one instance that alternate between two statuses. */
+    private void flap(String instance, String failure, int changes, int intervalSeconds, int quietSeconds) {
+        for (int i = 0; i < changes; i++) {
+            String status = (changes - i) % 2 == 0 ? "passing" : failure;
+            Instant time = NOW.minusSeconds(quietSeconds + (long) i * intervalSeconds);
+            events.add(event(status, instance).put("status", status).put("time", time.toString()));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "critical, 40, 7, 0, 40 times in the last 5 minutes",
+        "warning, 8, 7, 0, 8 times in the last minute",
+        "critical, 8, 420, 600, 8 times in the last 59 minutes",
+        "critical, 7, 7, 0,",
+        "critical, 40, 7, 301,",
+        "draining, 40, 7, 0,",
+    })
+    void namesInstanceThatKeepsFlapping(String failure, int changes, int interval, int quiet, @Nullable String text) {
+        flap("o-1", failure, changes, interval, quiet);
+        if (text == null) {
+            assertEquals(List.of(), problems());
+        } else {
+            assertContains("o-1 of orders is flapping: its status changed " + text, onlyProblem("registrations"));
+        }
+    }
+
+    @Test
+    void countsCombinedChangesAndTagsAsFlapping() {
+        String begin = NOW.minusSeconds(50).toString();
+        events.add(event("passing", "o-1").put("time", begin).put("count", 30).put("until", NOW.toString()));
+        events.addAll(Collections.nCopies(
+                8, event("changed", "o-2").put("time", begin).put("reason", "tags from primary to none")));
+        events.addAll(Collections.nCopies(
+                8, event("changed", "o-3").put("time", begin).put("reason", "weight from 10 to 20")));
+        assertContains("changed 30 times in the last minute; 1 more of orders flaps", onlyProblem("registrations"));
+    }
+
+    @Test
+    void countsElectionsAndReportsFrequentOnes() {
+        metricsOf(2).put("rollcall_recent_elections", "3");
+        assertEquals("3 in the last 10 minutes", check("elections").summary());
+        metricsOf(3).put("rollcall_recent_elections", "4");
+        assertContains("elected a leader 4 times in the last 10 minutes", onlyProblem("elections"));
+        assertTrue(fails());
+        assertFalse(UpgradeGate.isDecisive(check("elections")));
+    }
+
+    @Test
+    void warnsOfLeaderThatKeepsStalling() {
+        metricsOf(1).put("rollcall_recent_leader_stalls", "9");
+        assertEquals(List.of(), problems());
+        metricsOf(1).put("rollcall_recent_leader_stalls", "10");
+        assertContains("n1 has stalled 10 times as the leader", onlyProblem("stalls"));
+        assertFalse(fails());
+    }
+
+    @Test
+    void namesTheRuleOnlyWhereItWouldHelp() {
+        JsonObject web = JsonObject.of("name", "web", "instances", 3, "statuses", JsonObject.of("critical", 3));
+        services.add(web);
+        assertFalse(onlyProblem("services").contains("protect"));
+        web.put("portOpen", 3);
+        assertContains("'rollcall protect web --below 50%'", onlyProblem("services"));
+    }
+
+    @Test
+    void namesServiceWhoseRuleKeepsInstances() {
+        listed.forEach(agent -> agent.put("version", "0.5.0"));
+        JsonObject web = JsonObject.of("name", "web", "endpoints", 3, "instances", 3, "protectBelow", 50);
+        services.add(web);
+        assertEquals(List.of(), problems());
+        web.put("kept", 2);
+        assertContains(
+                "web sends traffic to 2 of its critical instances, because fewer than 50 %", onlyProblem("services"));
+        web.remove("kept");
+        listed.get(1).put("version", "0.4.0");
+        assertContains("web: agents before 0.5.0 ignore 'rollcall protect'", onlyProblem("rules"));
     }
 
     private static JsonObject event(String type, String instance) {

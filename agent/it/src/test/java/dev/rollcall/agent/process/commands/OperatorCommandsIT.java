@@ -95,6 +95,7 @@ class OperatorCommandsIT {
             output("failover --default --to west --force");
             output("failover mail --to west --force");
             output("split db v2=10");
+            output("protect db --below 50%");
             output("split old v2=20");
             Await.until("the history is recorded", () -> output("history old").contains("v2=20"));
             output("split old --reset");
@@ -103,7 +104,8 @@ class OperatorCommandsIT {
             output("kv del rollcall/external/mail/one");
             Await.until("the log has the key", () -> voter.log().contains("mail/one (127.0.0.1:5432)"));
             output("kv del rollcall/ --prefix");
-            for (String deleted : List.of("split v2=10", "failover --to west", "127.0.0.1:5432", "east")) {
+            for (String deleted :
+                    List.of("split v2=10", "protect --below 50%", "failover --to west", "127.0.0.1:5432", "east")) {
                 Await.until("the log has " + deleted, () -> namesDeletion(voter.log(), deleted));
                 Await.until("the history has " + deleted, () -> namesDeletion(output("history"), deleted));
             }

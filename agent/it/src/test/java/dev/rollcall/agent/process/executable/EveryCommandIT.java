@@ -160,6 +160,8 @@ class EveryCommandIT {
         prints("weight 5", "set", "web/web-1 --weight=5 --until=18:00");
         prints("10%", "split", "web canary=10 --force");
         prints("no split", "split", "web --reset");
+        prints("50%", "protect", "web --below=50%");
+        prints("keeps no failing", "protect", "web --off");
         prints("draining", "drain", "web/web-1 --for=1h");
         prints("passing", "drain", "web/web-1 --undo");
         prints("web", "services confirm", "web");
