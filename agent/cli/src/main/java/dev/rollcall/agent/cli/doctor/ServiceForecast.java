@@ -115,8 +115,9 @@ public record ServiceForecast(JsonReader response) {
         names(row -> !row.isServed("expected") && row.endpointsAfter() == 0)
                 .ifPresent(names -> findings.add(new Finding(names + " would have nothing left", spread)));
         names(row -> !row.isServed("expected") && row.endpointsAfter() > 0)
-                .ifPresent(names ->
-                        findings.add(new Finding(names + " would use instances at 0 % or unreachable ones", spread)));
+                .ifPresent(names -> findings.add(new Finding(
+                        names + " would use instances at 0 % or unreachable ones, or critical ones by their rule",
+                        spread)));
         names(row -> row.isServed("expected") && row.json.has("worst") && !row.isServed("worst"))
                 .ifPresent(names -> findings.add(new Finding(
                         names + " may lose all regular endpoints",

@@ -108,7 +108,7 @@ public record ZoneLoss(Set<String> zones, Set<String> agents) {
                 .toList();
         Predicate<Instance> isUsable = one -> {
             ServiceView offer = copies.getOrDefault(one.site(), ranked).with(List.of(one));
-            return offer.rankIn(ranked, target.tags()) == Rank.USABLE;
+            return one.status() != Status.CRITICAL && offer.rankIn(ranked, target.tags()) == Rank.USABLE;
         };
         if (endpoints.stream().noneMatch(isUsable)) {
             return new Result(

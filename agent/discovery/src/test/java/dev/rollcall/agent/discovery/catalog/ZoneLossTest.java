@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
+import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
@@ -54,6 +55,16 @@ class ZoneLossTest {
         split = Split.NONE;
         failOver(Doubt.NONE, WITHDRAWN, in("w", "canary"));
         assertEquals("web LAST_RESORT [west]", effects(in("a")));
+    }
+
+    @Test
+    void keptInstancesAreOnlyALastResort() {
+        Instance critical = in("b").withStatus(Status.CRITICAL);
+        Instance open = critical.withDetails(critical.details().withFailure(Failure.PORT_OPEN));
+        ServiceView web = ServiceView.of("web", 1, List.of(in("a"), open), ServiceRules.NONE.withProtectBelow(50, ""));
+        assertEquals(
+                new ZoneLoss.Result(ZoneLoss.Outcome.LAST_RESORT, 1, List.of()),
+                LOSS.effects(web, rule, copies).get(0).expected());
     }
 
     @Test

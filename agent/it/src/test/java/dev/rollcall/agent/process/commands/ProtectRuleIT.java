@@ -16,6 +16,8 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,8 +43,17 @@ class ProtectRuleIT {
     @ParameterizedTest(name = "authentication: {0}")
     @ValueSource(booleans = {false, true})
     void failingInstancesKeepTheirTraffic(boolean authenticated, @TempDir Path directory) throws Exception {
-        try (DnsAgent agent = new DnsAgent(directory, Map.of("ROLLCALL_BCRYPT_COST", "4"))) {
+        Path password = Files.writeString(directory.resolve("password"), "root");
+        Map<String, String> settings = Map.of(
+                "ROLLCALL_BCRYPT_COST",
+                "4",
+                "ROLLCALL_AGENT_USER",
+                "root",
+                "ROLLCALL_AGENT_PASSWORD_FILE",
+                password.toString());
+        try (DnsAgent agent = new DnsAgent(directory, authenticated ? settings : Map.of())) {
             port = agent.clientPort();
+            callers.awaitStatus(200, Who.LOCAL, port, "GET /v1/services/web");
             if (authenticated) {
                 enableAuthentication();
             }
@@ -78,6 +89,17 @@ class ProtectRuleIT {
                 assertEquals("critical", client.subscribe("web").pick().status());
             }
 
+            if (!authenticated) {
+                callers.awaitStatus(200, Who.LOCAL, port, "PUT /v1/agent/maintenance?enable=true");
+                awaitEndpoints(agent, 0);
+                callers.awaitStatus(200, Who.LOCAL, port, "PUT /v1/agent/maintenance?enable=false");
+                health = 200;
+                Await.until("all pass", () -> !get("/v1/services/web?all=true").contains("critical"));
+                awaitEndpoints(agent, 3);
+                health = 500;
+                Await.until("all fail", () -> !get("/v1/services/web").contains("passing"));
+                awaitEndpoints(agent, 3);
+            }
             ok("drain web/w1");
             awaitEndpoints(agent, 2);
             instances.get(1).stop(0);
@@ -119,7 +141,9 @@ class ProtectRuleIT {
         JsonObject check = JsonObject.of("http", "http://127.0.0.1:" + own + "/health", "interval", "200ms");
         JsonObject body = JsonObject.of(
                 "address", "127.0.0.1", "port", own, "tags", JsonArray.of("v1"), "checks", JsonArray.of(check));
-        callers.awaitStatus(200, Who.LOCAL, port, "PUT /v1/services/web/instances/" + id + " " + body);
+        HttpResponse<String> response =
+                callers.send(Who.LOCAL, port, "PUT /v1/services/web/instances/" + id + " " + body);
+        assertEquals(200, response.statusCode(), response::body);
     }
 
     private void awaitEndpoints(DnsAgent agent, int count) {
