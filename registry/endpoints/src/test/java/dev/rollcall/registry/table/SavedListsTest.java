@@ -9,10 +9,16 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.registry.check.CheckResult;
+import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.check.Probe;
+import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.ManualScheduler;
 import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.fixture.VertxHosts;
 import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -61,6 +67,9 @@ class SavedListsTest {
     private boolean memberResponds;
     private boolean voter;
     private boolean usedOnly;
+    /** The ports that refuse probes; null for a table without probes. */
+    private @Nullable Set<String> refusing;
+
     private EndpointTable table;
     private SavedLists saved;
 
@@ -342,6 +351,27 @@ class SavedListsTest {
     }
 
     @Test
+    void endpointThatWasDeadStaysOutWhenAnotherProgramHasItsAddress() {
+        refusing = Set.of("10.9.9.2:80");
+        for (int number = 2; number <= 3; number++) {
+            Instance instance = Records.instance("orders", "o" + number, Status.PASSING).toBuilder()
+                    .address("10.9.9." + number, 80)
+                    .build();
+            store.put(Records.key("orders", instance.id()), Records.value(instance));
+        }
+        useOrders(true);
+        store.down(true);
+        clock.advance(ofSeconds(30));
+        assertEquals(List.of("o1", "o3"), ids("orders"));
+
+        refusing = Set.of();
+        restartWithoutStore(ofSeconds(1));
+        assertEquals(List.of("o1", "o3"), ids("orders"));
+        clock.advance(ofSeconds(30));
+        assertEquals(List.of("o1", "o3"), ids("orders"));
+    }
+
+    @Test
     void agentThatBecomesAVoterDeletesItsLists() {
         useOrders(false);
         assertTrue(Files.exists(file));
@@ -365,11 +395,22 @@ class SavedListsTest {
     private void restart(Duration pause) {
         clock = new ManualScheduler(clock.currentTimeMillis() + pause.toMillis());
         OnDemand held = new OnDemand(() -> !voter, usedOnly, Set.of(), file.resolveSibling("used-services"));
-        table = new EndpointTable(new EventLoopExecutor(VERTX, clock), store, null, 0);
+        table = new EndpointTable(
+                new EventLoopExecutor(VERTX, clock), store, refusing == null ? null : this::probes, 1_000);
         table.withMaxBytes(MAX_BYTES).onDemand(held).sites().configure("dc1", MAX_BYTES, held);
         saved = new SavedLists(table, file, new Owner());
         table.start();
         saved.start();
+    }
+
+    private Probes probes(EventLoopExecutor loop) {
+        return new Probes(loop, new VertxHosts()) {
+            @Override
+            public Probe of(CheckDefinition check) {
+                boolean refuses = Objects.requireNonNull(refusing).contains(check.target());
+                return () -> Future.succeededFuture(new CheckResult(refuses ? Outcome.REFUSED : Outcome.PASS, ""));
+            }
+        };
     }
 
     private List<String> ids(String service) {

@@ -158,7 +158,9 @@ public final class ProbeRound {
         for (Source source : sources) {
             UnconfirmedRecords records = source.table().unconfirmed;
             Map<String, ProbeResults> others = new HashMap<>(records.results);
-            groups.stream().filter(group -> group.records().equals(records)).forEach(group -> others.remove(group.service()));
+            groups.stream()
+                    .filter(group -> group.records().equals(records))
+                    .forEach(group -> others.remove(group.service()));
             for (Map.Entry<String, ProbeResults> last : others.entrySet()) {
                 String service = last.getKey();
                 boolean idle = (source.reason() != Doubt.Reason.NONE || records.concerns(service))
