@@ -47,6 +47,10 @@ record LimitMetrics(Metrics metrics) {
                 .help("Large requests that wait for memory.");
         metrics.counter("rollcall_client_connections_cut_total", memory::closedConnections)
                 .help("Connections closed because they held too much memory.");
+        metrics.gauge("rollcall_response_cache_bytes", memory::cachedBytes)
+                .help("Memory of the cached responses to HTTP lookups.");
+        metrics.counter("rollcall_response_cache_hits_total", memory::cacheHits)
+                .help("HTTP lookups that got a cached response, because their list had not changed.");
     }
 
     /** Metrics of the process log. */

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -150,9 +151,30 @@ public final class ClientConnections {
 
     /** Memory held for the client of a request; null if it is gone or not a client of a {@link GrpcServer}. On its event loop. */
     public static @Nullable ClientMemory memoryOf(HttpServerRequest request) {
+        ConnectionTimeouts timeouts = timeoutsOf(request);
+        return timeouts == null ? null : timeouts.account();
+    }
+
+    /**
+     * Lets the server repeat the response to a request for all requests with the same URI and headers, without calling its handler.
+     * So the response must not depend on the connection. Call it on the request's event loop, before the response begins.
+     *
+     * @param valid whether the handler would give the same response again; tested for each request, outside a Vert.x context
+     * @see ResponseCacheHandler
+     */
+    public static void cacheResponse(HttpServerRequest request, BooleanSupplier valid) {
+        ConnectionTimeouts timeouts = timeoutsOf(request);
+        ResponseCacheHandler cache =
+                timeouts == null ? null : timeouts.pipeline().get(ResponseCacheHandler.class);
+        if (cache != null) {
+            cache.cacheResponse(valid);
+        }
+    }
+
+    private static @Nullable ConnectionTimeouts timeoutsOf(HttpServerRequest request) {
         Context context = Vertx.currentContext();
         ClientConnections connections = context == null ? null : context.get(ClientConnections.class);
-        return connections == null ? null : connections.memory(request.connection());
+        return connections == null ? null : connections.timeouts(request.connection());
     }
 
     /** Memory held for the client of a plain HTTP connection; null if the connection is closed. */

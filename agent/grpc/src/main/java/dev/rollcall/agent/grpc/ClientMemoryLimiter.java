@@ -33,6 +33,12 @@ public final class ClientMemoryLimiter {
     /** Large requests that can wait, each with one window; fewer if that is the smallest window. */
     private static final int WAITING_REQUESTS = 128;
 
+    /** The response caches of all event loops take this part of {@link Limits#heldBytes} in addition. */
+    private static final int CACHE_DIVISOR = 32;
+
+    /** Of one event loop. */
+    private static final long MAX_CACHE_BYTES = 1 << 20;
+
     private final Limits limits;
     private final List<EventLoopLimiter> loops = new CopyOnWriteArrayList<>();
     private final ThreadLocal<EventLoopLimiter> own;
@@ -53,8 +59,9 @@ public final class ClientMemoryLimiter {
                 Math.min(waitingBytes / WAITING_REQUESTS, ConnectionLimits.STREAM_WINDOW_BYTES));
         largeRequests = new LargeRequestQueue(limits.heldBytes() / 4, waitingBytes);
         long callsEach = Math.max(1, limits.openCalls() / eventLoops);
+        long cacheBytesEach = Math.min(MAX_CACHE_BYTES, limits.heldBytes() / CACHE_DIVISOR / eventLoops);
         own = ThreadLocal.withInitial(() -> {
-            EventLoopLimiter limiter = new EventLoopLimiter(vertx, this, callsEach);
+            EventLoopLimiter limiter = new EventLoopLimiter(vertx, this, callsEach, cacheBytesEach);
             loops.add(limiter);
             return limiter;
         });
@@ -83,6 +90,16 @@ public final class ClientMemoryLimiter {
     /** Memory held now by unread responses, incomplete requests and large requests. */
     public long heldBytes() {
         return connectionBytes() + largeRequests.heldBytes();
+    }
+
+    /** Memory of the cached HTTP responses. */
+    public long cachedBytes() {
+        return loops.stream().mapToLong(loop -> loop.responses.bytes()).sum();
+    }
+
+    /** HTTP requests that were served from the response cache. */
+    public long cacheHits() {
+        return loops.stream().mapToLong(loop -> loop.responses.hits()).sum();
     }
 
     /** Large requests that wait for memory. */

@@ -2,6 +2,7 @@ package dev.rollcall.agent.grpc;
 
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerRequest;
@@ -96,6 +97,15 @@ final class ConnectionTimeouts extends ChannelInboundHandlerAdapter {
 
     boolean hasCalls() {
         return calls > 0;
+    }
+
+    /** Whether the Vert.x server has begun an HTTP/1.1 request. */
+    boolean hasHadRequest() {
+        return request != null;
+    }
+
+    ChannelPipeline pipeline() {
+        return context().pipeline();
     }
 
     void onClose(Runnable task) {

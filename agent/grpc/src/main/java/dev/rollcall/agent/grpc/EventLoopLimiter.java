@@ -31,6 +31,8 @@ final class EventLoopLimiter {
     /** Progress is at least this part of what is held: small calls must not protect large responses that are not read. */
     private static final int MIN_PROGRESS_DIVISOR = 100;
 
+    final ResponseCache responses;
+
     private final Vertx vertx;
     private final ClientMemoryLimiter all;
     private final long maxOpenCalls;
@@ -83,7 +85,7 @@ final class EventLoopLimiter {
             if (bytes == 0) {
                 accounts.remove(this);
             }
-            if (!waiting.isEmpty() && all.connectionBytes() < all.maxResponseBytes()) {
+            if (!waiting.isEmpty() && isBelowResponseLimit()) {
                 resume();
             }
         }
@@ -131,7 +133,8 @@ final class EventLoopLimiter {
         }
     }
 
-    EventLoopLimiter(Vertx vertx, ClientMemoryLimiter all, long maxOpenCalls) {
+    EventLoopLimiter(Vertx vertx, ClientMemoryLimiter all, long maxOpenCalls, long cacheBytes) {
+        this.responses = new ResponseCache(cacheBytes);
         this.vertx = vertx;
         this.all = all;
         this.maxOpenCalls = maxOpenCalls;
@@ -174,6 +177,11 @@ final class EventLoopLimiter {
     /** Whether there is memory for another response. Closes stalled connections if there is not. */
     boolean hasMemoryForResponse() {
         return hasMemory(all.maxResponseBytes());
+    }
+
+    /** Like {@link #hasMemoryForResponse}, but closes no connection. */
+    boolean isBelowResponseLimit() {
+        return all.connectionBytes() < all.maxResponseBytes();
     }
 
     /** Whether there is memory for more of an incomplete request. Closes stalled connections if there is not. */

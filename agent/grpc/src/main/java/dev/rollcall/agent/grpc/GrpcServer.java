@@ -145,7 +145,11 @@ public final class GrpcServer {
         pipeline.addLast(timeouts);
         var settings = config.limits().http2Settings(connections.limiter().streamWindowBytes());
         pipeline.addLast(new ProtocolDetector(
-                settings, gate, timeouts, (detector, sent) -> addGrpcHandlers(detector, sent, timeouts)));
+                settings,
+                gate,
+                timeouts,
+                (detector, sent) -> addGrpcHandlers(detector, sent, timeouts),
+                http1 -> ResponseCacheHandler.addTo(http1, this, timeouts, connections.limiter())));
         connections.opened(channel, timeouts);
     }
 

@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
 import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.codec.http2.DefaultHttp2FrameReader;
@@ -20,6 +21,7 @@ import io.netty.handler.codec.http2.Http2FrameReader;
 import io.netty.handler.codec.http2.Http2FrameWriter;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -45,6 +47,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private final @Nullable ReadinessGate gate;
     private final ConnectionTimeouts timeouts;
     private final GrpcHandlers grpc;
+    private final Consumer<ChannelPipeline> http1;
     private final Http2FrameReader reader =
             new DefaultHttp2FrameReader(new DefaultHttp2HeadersDecoder(false, ConnectionLimits.MAX_HEADER_BYTES));
     private final Http2FrameWriter writer = new DefaultHttp2FrameWriter();
@@ -72,13 +75,19 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
      * @param settings of a gRPC connection
      * @param gate of the service; null if the port serves no gRPC
      * @param grpc serves a connection that turns out to be gRPC
+     * @param http1 adds handlers to a connection that turns out to be HTTP/1.1
      */
     ProtocolDetector(
-            Http2Settings settings, @Nullable ReadinessGate gate, ConnectionTimeouts timeouts, GrpcHandlers grpc) {
+            Http2Settings settings,
+            @Nullable ReadinessGate gate,
+            ConnectionTimeouts timeouts,
+            GrpcHandlers grpc,
+            Consumer<ChannelPipeline> http1) {
         this.settings = settings;
         this.gate = gate;
         this.timeouts = timeouts;
         this.grpc = grpc;
+        this.http1 = http1;
     }
 
     /** Looks for the content type of the first request. What may not precede it is left to {@link GrpcConnection}, as are pings. */
@@ -182,18 +191,19 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         ByteBuf all = received;
         received = Unpooled.EMPTY_BUFFER;
         if (decodedBytes == 0) {
-            filterUpgrade(context, all);
+            addHttp1Handlers(context, all);
         }
         context.fireChannelRead(all);
         context.pipeline().remove(this);
     }
 
     /** Vert.x adds its decoder of HTTP/1.1 when it reads a byte that differs from the preface of HTTP/2. */
-    private static void filterUpgrade(ChannelHandlerContext context, ByteBuf request) {
+    private void addHttp1Handlers(ChannelHandlerContext context, ByteBuf request) {
         context.fireChannelRead(request.readRetainedSlice(Math.min(METHOD_BYTES, request.readableBytes())));
         ChannelHandlerContext decoder = context.pipeline().context(HttpRequestDecoder.class);
         if (decoder != null) {
             context.pipeline().addAfter(decoder.name(), null, new UpgradeFilter());
+            http1.accept(context.pipeline());
         }
     }
 

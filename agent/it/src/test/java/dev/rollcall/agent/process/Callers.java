@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
+import javax.net.SocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /** Sends HTTP requests and runs commands with the credentials of a user. */
@@ -86,6 +87,13 @@ public final class Callers {
             builder.headers(headers);
         }
         return clients.computeIfAbsent(who.certificate(), this::client).sendAsync(builder.build(), body);
+    }
+
+    /** Returns the factory of connections with the certificate that names no user. */
+    public SocketFactory sockets() {
+        return certificates == null
+                ? SocketFactory.getDefault()
+                : clients.computeIfAbsent("agent", this::client).sslContext().getSocketFactory();
     }
 
     private HttpClient client(String name) {

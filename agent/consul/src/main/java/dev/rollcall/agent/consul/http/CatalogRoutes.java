@@ -237,6 +237,9 @@ record CatalogRoutes(
                         queries.send(context, TableQueries.format(context, elements), shown);
                     });
                 } else {
+                    if (!CheckDefinitions.areIn(view)) {
+                        queries.allowCaching(context, found);
+                    }
                     queries.list(context, read.isEmpty() ? view : read, elements, () -> split.apply(view, entries));
                 }
             });

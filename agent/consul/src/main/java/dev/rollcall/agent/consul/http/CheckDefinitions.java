@@ -51,7 +51,7 @@ record CheckDefinitions(ExternalServices external, Lookup table, Gate gate, Sema
     void read(RoutingContext context, List<ServiceView> views, Consumer<Map<String, String>> respond) {
         Set<String> services = new HashSet<>();
         for (ServiceView view : views) {
-            if (view.instances().stream().anyMatch(CheckDefinitions::isProbed)) {
+            if (areIn(view)) {
                 services.add(view.name());
             }
         }
@@ -64,6 +64,11 @@ record CheckDefinitions(ExternalServices external, Lookup table, Gate gate, Sema
                 .otherwise(Map.of())
                 .andThen(ended -> reads.release());
         TableQueries.read(context, found, respond);
+    }
+
+    /** Whether a list has checks with a definition, so that its response depends on the caller. */
+    static boolean areIn(ServiceView view) {
+        return view.instances().stream().anyMatch(CheckDefinitions::isProbed);
     }
 
     private static boolean isProbed(Instance one) {

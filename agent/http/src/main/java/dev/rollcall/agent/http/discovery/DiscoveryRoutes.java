@@ -16,6 +16,7 @@ import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.api.http.request.VoterClient;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.ReadScope;
+import dev.rollcall.agent.discovery.catalog.CachedLookups;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
 import dev.rollcall.agent.discovery.catalog.InstanceSearch;
@@ -345,7 +346,16 @@ public final class DiscoveryRoutes {
     }
 
     private void send(RoutingContext context, ListResponses responses, Iterator<Buffer> parts, boolean incomplete) {
-        head(context);
+        send(context, responses, parts, incomplete, ageSeconds(context));
+    }
+
+    private static void send(
+            RoutingContext context,
+            ListResponses responses,
+            Iterator<Buffer> parts,
+            boolean incomplete,
+            long ageSeconds) {
+        head(context, ageSeconds);
         ListResponses.markIncomplete(context, incomplete);
         if (!responses.send(context, parts)) {
             Problem.send(context, 503, "too many concurrent instance lists (limit " + responses.max() + "): try again");
@@ -495,11 +505,27 @@ public final class DiscoveryRoutes {
             if (request.standby() && !filter.isBlank()) {
                 throw new RejectedException(400, "a filter cannot select a standby: use the parameters tag and port");
             }
-            Future<Iterator<Buffer>> parts = filter.isBlank()
-                    ? Future.succeededFuture(shared(resolved, request))
-                    : catalog.query(resolved.view(), filter).map(view -> encode(resolved, view, request));
-            return parts.onSuccess(list -> send(context, lookups, list, whole.incomplete()))
-                    .mapEmpty();
+            if (!filter.isBlank()) {
+                return catalog.query(resolved.view(), filter)
+                        .map(view -> encode(resolved, view, request))
+                        .onSuccess(list -> send(context, lookups, list, whole.incomplete()))
+                        .mapEmpty();
+            }
+            long ageSeconds = ageSeconds(context);
+            // Which of several candidates applies, and whether a site is known, depends on more than one list.
+            if (request.candidates().size() == 1
+                    && request.site().isEmpty()
+                    && resolved.target().site().isEmpty()
+                    && !request.hasUnknownParameters()) {
+                CachedLookups.allow(
+                        ApiRequest.of(context),
+                        lookup,
+                        whole,
+                        all ? lookup::inspect : lookup::find,
+                        view -> lookup.oldestOf(view).ageMs() / 1_000 == ageSeconds);
+            }
+            send(context, lookups, shared(resolved, request), whole.incomplete(), ageSeconds);
+            return Future.succeededFuture();
         });
     }
 
@@ -559,8 +585,8 @@ public final class DiscoveryRoutes {
         ReadScope scope = ReadScope.of(ApiRequest.of(context));
         lookup.awaitStart()
                 .compose(started -> lookUp(scope.isOpen() ? dns : dns.restrictedTo(scope::allows), name, type))
-                .onSuccess(answer ->
-                        head(context).end(Bodies.of(context, answer.toJson().encode())))
+                .onSuccess(answer -> head(context, ageSeconds(context))
+                        .end(Bodies.of(context, answer.toJson().encode())))
                 .onFailure(context::fail);
     }
 
@@ -588,11 +614,13 @@ public final class DiscoveryRoutes {
         throw new RejectedException(400, "type '" + text + "' is not supported: use A, AAAA, SRV, TXT, PTR, NS or SOA");
     }
 
-    private HttpServerResponse head(RoutingContext context) {
+    private long ageSeconds(RoutingContext context) {
+        return context.<Lookup>get(SOURCE, lookup).ageMs() / 1_000;
+    }
+
+    private static HttpServerResponse head(RoutingContext context, long ageSeconds) {
         // Lookups work without a quorum, even after a restart. The Age header shows how old the data is.
-        return jsonHead(context)
-                .putHeader(
-                        "Age", Long.toString(context.<Lookup>get(SOURCE, lookup).ageMs() / 1_000));
+        return jsonHead(context).putHeader("Age", Long.toString(ageSeconds));
     }
 
     static void json(RoutingContext context, JsonObject body) {

@@ -15,7 +15,14 @@ import org.jspecify.annotations.Nullable;
  * @param site the value of that parameter, in the query or in the target; empty for none
  * @param listKey is equal for requests that get the same list from a service, unless they have a filter
  */
-record LookupRequest(String uri, List<Target> candidates, boolean all, boolean standby, String site, String listKey) {
+record LookupRequest(
+        String uri,
+        List<Target> candidates,
+        boolean all,
+        boolean standby,
+        String site,
+        String listKey,
+        boolean hasUnknownParameters) {
     private static final int MAX_KEPT_LENGTH = 128;
 
     /** A request replaces the one with the same slot. */
@@ -42,8 +49,10 @@ record LookupRequest(String uri, List<Target> candidates, boolean all, boolean s
         boolean named = context.queryParams().contains("site")
                 || DiscoveryRoutes.nameOf(context).contains("site=");
         String site = named ? candidates.get(candidates.size() - 1).site() : "";
-        LookupRequest parsed = new LookupRequest(uri, candidates, all, standby, site, candidates + " " + all + standby);
-        if (!plain && !known.containsAll(context.queryParams().names())) {
+        boolean others = !plain && !known.containsAll(context.queryParams().names());
+        LookupRequest parsed =
+                new LookupRequest(uri, candidates, all, standby, site, candidates + " " + all + standby, others);
+        if (others) {
             unknown.report(context, known);
         } else if (uri.length() <= MAX_KEPT_LENGTH) {
             RECENT.set(slot, parsed);

@@ -3,6 +3,7 @@ package dev.rollcall.agent.api.http.request;
 import dev.rollcall.agent.api.http.PartStream;
 import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.call.Caller;
+import dev.rollcall.agent.grpc.ClientConnections;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpConnection;
@@ -99,6 +100,11 @@ public final class ApiRequest {
 
     public void onStatus(IntConsumer listener) {
         context.addHeadersEndHandler(sent -> listener.accept(context.response().getStatusCode()));
+    }
+
+    /** See {@link ClientConnections#cacheResponse}. */
+    public void cacheResponse(BooleanSupplier valid) {
+        ClientConnections.cacheResponse(context.request(), valid);
     }
 
     /** Asks the client for a token. */

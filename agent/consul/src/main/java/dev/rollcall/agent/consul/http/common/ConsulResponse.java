@@ -43,6 +43,11 @@ public final class ConsulResponse {
                 .putHeader(CONSISTENCY, context.request().params().contains("stale") ? "stale" : fresh);
     }
 
+    /** Whether {@link #setMeta} has reported a leader. */
+    public static boolean hasKnownLeader(RoutingContext context) {
+        return Boolean.parseBoolean(context.response().headers().get(KNOWN_LEADER));
+    }
+
     /**
      * Sends a JSON response.
      *

@@ -4,11 +4,13 @@ import dev.rollcall.agent.api.http.ListResponses;
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.api.http.body.SharedLists;
 import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.api.http.request.Forwarding;
 import dev.rollcall.agent.consul.http.common.BlockingParameters;
 import dev.rollcall.agent.consul.http.common.BlockingQueries;
 import dev.rollcall.agent.consul.http.common.CommonParameters;
 import dev.rollcall.agent.consul.http.common.ConsulResponse;
 import dev.rollcall.agent.discovery.access.ReadScope;
+import dev.rollcall.agent.discovery.catalog.CachedLookups;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
 import dev.rollcall.agent.discovery.catalog.PagedList;
@@ -22,6 +24,7 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -44,6 +47,10 @@ public record TableQueries(
     /** Parameters that change the content of an unfiltered response. */
     private static final List<String> CONTENT_PARAMETERS =
             List.of("passing", "tag", "node-meta", "near", "pretty", "dc");
+
+    /** Parameters with which a response may be cached. Others wait, ask the store, or are reported. */
+    private static final Set<String> CACHED_PARAMETERS =
+            Set.of("passing", "tag", "node-meta", "near", "pretty", "dc", "stale", "cached");
 
     /**
      * Elements of a response.
@@ -118,6 +125,27 @@ public record TableQueries(
             }
         }
         send(context, SharedLists.OF_PROCESS.get(query.toString(), state, encode));
+    }
+
+    /** Allows caching the response with a current list of this site, after {@link #await}; see {@link CachedLookups}. */
+    public void allowCaching(RoutingContext context, Lookup.Found found) {
+        ApiRequest request = ApiRequest.of(context);
+        String site = CommonParameters.site(context);
+        if (CACHED_PARAMETERS.containsAll(context.request().params().names())
+                && !request.hasHeader(Forwarding.OWN_SITE)
+                && ConsulResponse.hasKnownLeader(context)
+                && isOwn(site)) {
+            CachedLookups.allow(
+                    request,
+                    lookup,
+                    found,
+                    lookup::find,
+                    view -> isOwn(site) && lookup.freshness() == Freshness.CURRENT && lists.open() < lists.max());
+        }
+    }
+
+    private boolean isOwn(String site) {
+        return site.isEmpty() || lookup.directory().isOwn(site);
     }
 
     public static boolean hasFilter(RoutingContext context) {

@@ -1,0 +1,236 @@
+package dev.rollcall.agent.process.access;
+
+import static dev.rollcall.agent.base.net.Http1Connection.get;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.base.net.Http1Connection;
+import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.Callers;
+import dev.rollcall.agent.process.Callers.Who;
+import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.registry.fixture.Await;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Compares the responses on a lasting connection with those on a new one, whose first request the response cache never serves. The voter
+ * requires read permission, and its client agent does not.
+ */
+@SuppressWarnings("NullAway.Init")
+class CachedLookupsIT {
+    private static final String LIST = get("/v1/services/web");
+    private static final String HEALTH = get("/v1/health/service/web?passing");
+
+    private static final List<String> CACHED = List.of(
+            LIST,
+            HEALTH,
+            get("/v1/services/web?all=true"),
+            get("/v1/services/web?tag=none&standby"),
+            get("/v1/services/web", "Origin: http://other.example", "Connection: keep-alive"),
+            get("/v1/health/service/web?dc=dc1&stale&cached"),
+            get("/v1/catalog/service/web"));
+
+    private static final List<String> UNCACHED = List.of(
+            get("/v1/services/unknown"),
+            get("/v1/services/web?tga=a"),
+            get("/v1/services/web?token=a"),
+            get("/v1/services/web?site=west"),
+            get("/v1/services/web?all=1"),
+            get("/v1/services/web?tag=%"),
+            get("/v1/services/web:grpc"),
+            get("/v1/services/web", "Content-Type: application/grpc"),
+            get("/v1/services/web", "Content-Length: 2") + "{}",
+            get("/v1/health/service/web?index=1&wait=1ms"),
+            get("/v1/health/service/web?consistent"),
+            get("/v1/health/service/web?ns=other"),
+            get("/v1/health/service/web?dc=west"),
+            LIST.replace("localhost", "other.example.com"),
+            HEALTH.replace("localhost", "other.example.com"),
+            LIST.replace("GET", "HEAD"),
+            LIST.replace("GET", "DELETE"));
+
+    private final List<Integer> ports = TestCluster.ports(3);
+    private final int voterPort = ports.get(0);
+    private final int clientPort = ports.get(1);
+    private final List<AgentProcess> agents = new ArrayList<>();
+
+    @TempDir
+    Path directory;
+
+    private Callers callers;
+
+    @AfterEach
+    void stop() {
+        agents.forEach(AgentProcess::close);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void cachedResponsesEqualThoseOfTheRoutes(boolean tls) throws Exception {
+        start(tls);
+        register("w1");
+        try (Http1Connection lasting = connect(clientPort)) {
+            compareAll(lasting);
+            register("w2");
+            assertTrue(lasting.exchange(LIST).contains("w2"));
+            compareAll(lasting);
+
+            lasting.exchange(LIST);
+            String stream = get("/v1/services/web", "Accept: text/event-stream");
+            assertTrue(lasting.exchange(stream).contains("text/event-stream"));
+        }
+        checkPermissions();
+        checkOutage();
+    }
+
+    private void start(boolean tls) {
+        Path certificates = directory.resolve("certs");
+        callers = new Callers(tls ? certificates : null);
+        List<String> common = new ArrayList<>(List.of("--drain-delay=0s", "--catalog=off"));
+        if (tls) {
+            new Callers(null)
+                    .ok(voterPort, "certs", "init", "--hosts=" + Callers.REMOTE, "--directory=" + certificates);
+            common.add("--certs-dir=" + certificates);
+        }
+        String cluster = "--initial-cluster=voter=" + callers.url("127.0.0.1", ports.get(2));
+        start("voter", voterPort, common, cluster, "--require-read-permission", "--bcrypt-cost=4");
+        start("client", clientPort, common, "--join=" + callers.url("127.0.0.1", voterPort));
+        callers.awaitStatus(200, Who.LOCAL, voterPort, "GET /readyz");
+        callers.awaitStatus(200, Who.LOCAL, clientPort, "GET /v1/services/web");
+    }
+
+    private void start(String name, int port, List<String> common, String... own) {
+        AgentProcess agent = new AgentProcess(name, directory, common)
+                .withArguments("--name=" + name, "--data-dir=" + directory.resolve(name), callers.listenUrls(port))
+                .withArguments(own);
+        agents.add(agent);
+        agent.start();
+    }
+
+    private void register(String id) {
+        assertEquals(
+                200,
+                callers.send(Who.LOCAL, clientPort, Callers.register("web", id)).statusCode());
+        Await.until(id + " is listed", () -> fresh(clientPort, LIST).contains(id));
+    }
+
+    private void compareAll(Http1Connection lasting) throws IOException {
+        for (String request : UNCACHED) {
+            double before = hits(clientPort);
+            compare(lasting, request);
+            compare(lasting, request);
+            assertEquals(before, hits(clientPort), request);
+        }
+        for (String request : CACHED) {
+            double before = hits(clientPort);
+            // A response whose age has changed is a miss.
+            for (int round = 0; round < 100 && hits(clientPort) == before; round++) {
+                compare(lasting, request);
+            }
+            assertTrue(hits(clientPort) > before, request);
+        }
+        List<String> pipelined = new ArrayList<>(CACHED);
+        pipelined.add(get("/v1/health/service/web?consistent"));
+        pipelined.addAll(CACHED);
+        lasting.send(String.join("", pipelined));
+        for (String request : pipelined) {
+            assertEquals(timeless(fresh(clientPort, request)), timeless(lasting.read()), request);
+        }
+    }
+
+    private void checkPermissions() throws IOException {
+        try (Http1Connection lasting = connect(voterPort)) {
+            String proxied = get("/v1/services/web", "X-Forwarded-For: 192.0.2.1");
+            for (int round = 0; round < 3; round++) {
+                assertTrue(lasting.exchange(proxied).startsWith("HTTP/1.1 200"));
+            }
+            callers.addUser(Who.LOCAL, voterPort, "reader", "READ", "rollcall/instances/web/");
+            String passwords = "--directory=" + directory.resolve("passwords");
+            callers.ok(voterPort, "auth", "init", passwords);
+            Await.until("a token is needed", () -> lasting.exchange(proxied).startsWith("HTTP/1.1 401"));
+
+            String token = "Authorization: Bearer " + callers.ok(voterPort, "token", "create", "reader", passwords);
+            List<String> requests = List.of(get("/v1/services/web", token), get("/v1/health/service/web", token));
+            for (String request : requests) {
+                for (int round = 0; round < 3; round++) {
+                    assertTrue(lasting.exchange(request).startsWith("HTTP/1.1 200"), request);
+                }
+            }
+            Who root = Who.withToken(callers.ok(voterPort, "token", "create", "root", passwords));
+            callers.etcd(root, voterPort, "auth/user/revoke", "{'name':'reader','role':'reader'}");
+            for (String request : requests) {
+                Await.until(
+                        "the reader is refused", () -> lasting.exchange(request).startsWith("HTTP/1.1 403"));
+            }
+            assertEquals(0, hits(voterPort));
+        }
+    }
+
+    private void checkOutage() throws IOException {
+        try (Http1Connection lasting = connect(clientPort)) {
+            lasting.exchange(HEALTH);
+            agents.get(0).kill();
+            Await.until("the list is outdated", () -> lasting.exchange(HEALTH).contains("KnownLeader: false"));
+            long first = age(lasting.exchange(LIST));
+            Await.until("the age grows", () -> age(lasting.exchange(LIST)) > first);
+            for (String request : CACHED) {
+                compare(lasting, request);
+                compare(lasting, request);
+            }
+            long before = age(fresh(clientPort, LIST));
+            long cached = age(lasting.exchange(LIST));
+            assertTrue(before <= cached && cached <= age(fresh(clientPort, LIST)));
+            assertFalse(lasting.exchange(HEALTH).contains("KnownLeader: true"));
+        }
+    }
+
+    /** The list can change between two requests, for example when the agent begins to doubt its records. */
+    private void compare(Http1Connection lasting, String request) throws IOException {
+        String before = timeless(fresh(clientPort, request));
+        String response = timeless(lasting.exchange(request));
+        if (before.equals(timeless(fresh(clientPort, request)))) {
+            assertEquals(before, response, request);
+        }
+    }
+
+    private static String timeless(String response) {
+        return response.replaceAll("\r\n(Age|X-Consul-LastContact): \\d+", "\r\n$1: ?");
+    }
+
+    private static long age(String response) {
+        Matcher age = Pattern.compile("\r\nAge: (\\d+)").matcher(response);
+        assertTrue(age.find(), response);
+        return Long.parseLong(age.group(1));
+    }
+
+    private double hits(int port) {
+        String name = "rollcall_response_cache_hits_total ";
+        return callers.send(Who.LOCAL, port, "GET /metrics")
+                .body()
+                .lines()
+                .filter(line -> line.startsWith(name))
+                .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private String fresh(int port, String request) throws IOException {
+        try (Http1Connection connection = connect(port)) {
+            return connection.exchange(request);
+        }
+    }
+
+    private Http1Connection connect(int port) throws IOException {
+        return new Http1Connection(callers.sockets(), port);
+    }
+}
