@@ -85,6 +85,7 @@ class CopiesTest {
                                 true,
                                 StatusWeights.class,
                                 new StatusWeights(7, 3),
+                                WarmUp.class, WarmUp.of(Duration.ofSeconds(60)),
                                 Map.class,
                                 Map.of("grpc", 9090),
                                 List.class,
@@ -157,6 +158,15 @@ class CopiesTest {
                 InstanceRecord.decode(
                         InstanceRecord.instanceKey("name", "i1"),
                         InstanceRecord.encode(INSTANCE).encode()));
+    }
+
+    @Test
+    void recordHasTheOpenPortOfACriticalInstanceButNotThatItIsKept() {
+        Instance kept = INSTANCE.withStatus(Status.CRITICAL).withDetails(INSTANCE.details().withFailure(Failure.KEPT));
+        String key = InstanceRecord.instanceKey("name", "i1");
+        assertEquals(Failure.PORT_OPEN, InstanceRecord.decode(key, InstanceRecord.encode(kept).encode()).details().failure());
+        String draining = InstanceRecord.encode(kept.withStatus(Status.DRAINING)).encode();
+        assertEquals(Failure.NONE, InstanceRecord.decode(key, draining).details().failure());
     }
 
     @Test
