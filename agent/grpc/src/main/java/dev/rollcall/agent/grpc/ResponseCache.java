@@ -19,6 +19,10 @@ final class ResponseCache {
 
     private final long maxBytes;
     private final Map<String, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** Hash codes of recent requests that were not admitted. */
+    private final int[] refused = new int[1 << 10];
+
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong hits = new AtomicLong();
 
@@ -54,6 +58,20 @@ final class ResponseCache {
         }
         hits.lazySet(hits.get() + 1);
         return entry.response;
+    }
+
+    /**
+     * Whether the response to a request is worth keeping. A cache that is half full admits a request only the second time, because
+     * requests that all differ would each pay for an entry, and evict those that repeat.
+     */
+    boolean admits(String request) {
+        int hash = request.hashCode();
+        int slot = Math.floorMod(hash, refused.length);
+        if (bytes.get() < maxBytes / 2 || refused[slot] == hash) {
+            return true;
+        }
+        refused[slot] = hash;
+        return false;
     }
 
     void put(GrpcServer server, String request, byte[] response, BooleanSupplier valid) {

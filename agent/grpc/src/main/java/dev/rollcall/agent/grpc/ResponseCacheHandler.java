@@ -106,6 +106,7 @@ final class ResponseCacheHandler extends ChannelDuplexHandler {
     void cacheResponse(BooleanSupplier valid) {
         if (encoder.executor().inEventLoop()
                 && miss != null
+                && limiter.responses.admits(miss.key)
                 && UNCACHED_HEADERS.stream().noneMatch(miss.headers::contains)) {
             miss.valid = valid;
         }

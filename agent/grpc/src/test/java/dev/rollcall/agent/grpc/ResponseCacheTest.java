@@ -204,17 +204,25 @@ class ResponseCacheTest {
     }
 
     @Test
-    void evictsTheLeastRecentlyUsedResponses() throws IOException {
+    void evictsTheLeastRecentlyUsedResponsesOnlyForRepeatedRequests() throws IOException {
         int port = server.limit(100, new ClientMemoryLimiter.Limits(100, 32 * 10_000), 1)
                 .listen();
         try (Http1Connection client = warm(port)) {
             for (int i = 0; i < 50; i++) {
                 client.exchange(get("/list?" + i));
+                client.exchange(get("/list?" + i));
                 client.exchange(LIST);
                 assertTrue(server.memory().cachedBytes() <= 10_000);
             }
+            for (int i = 0; i < 50; i++) {
+                client.exchange(get("/list?once" + i));
+            }
+            long before = hits();
             client.exchange(get("/list?0"));
-            assertEquals(50, hits());
+            assertEquals(before, hits());
+            client.exchange(LIST);
+            client.exchange(get("/list?49"));
+            assertEquals(before + 2, hits());
         }
     }
 
