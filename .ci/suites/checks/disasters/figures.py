@@ -21,7 +21,7 @@ Figure = Callable[[Stage], Reading]
 
 
 def _seconds_while(stage: Stage, condition: Callable[[set[str]], bool]) -> float:
-    return sum(end - max(start, stage.began_at) for start, end, listed in stage.poller.periods() if end > stage.began_at and condition(listed))
+    return sum(max(0, end - max(start, stage.began_at)) for start, end, listed in stage.poller.periods() if condition(listed))
 
 
 def always_listed(*names: str) -> Figure:
@@ -51,7 +51,8 @@ def probes(*, most: int) -> Figure:
 
 def failed_share(*, after: float, until: float) -> Figure:
     def read(stage: Stage) -> Reading:
-        failed = [not request.instance for load in stage.loads.values() for request in load.began_in(stage.struck_at + after, until - after)]
+        start = stage.struck_at + after
+        failed = [not request.instance for load in stage.loads.values() for request in load.began_in(start, until - after)]
         return Reading(f"{sum(failed)} of {len(failed)} requests fail after {after} s" if failed else "")
 
     return read

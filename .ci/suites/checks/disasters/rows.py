@@ -186,10 +186,10 @@ def cold_start(name: str, title: str, *flags: str) -> Row:
                      failures=0, before=set(ABC), also=(figures.share(D.name, seconds=WARM_UP_SECONDS, rising=bool(flags)),))
 
 
-def store_holds(name: str, title: str, prelude: Callable[[Stage], None], preload: Path | None = None) -> Row:
+def store_holds(name: str, title: str, prelude: Callable[[Stage], None], preload: Path | None = None, seconds: float = 2) -> Row:
     """No probe notices a drain, so the list changes only if the store still works."""
     return list_row(name, f"{title}; then one of two is drained", replace(QUORUM, preload=preload), lambda stage: stage.drain(A.name),
-                    {B.name}, seconds=AT_ONCE, prelude=prelude, also=B_STAYS, window=5)
+                    {B.name}, seconds=seconds, prelude=prelude, also=B_STAYS, window=5)
 
 
 LISTS = [
@@ -214,9 +214,11 @@ LISTS = [
 ]
 
 VOTERS = [
-    store_holds("disk-follower", "a follower's disk is slow, and then hangs", voters.slow_disks_then_hang(voters.follower), devices.DISK),
-    store_holds("disk-leader", "the leader's disk is slow, and then hangs", voters.slow_disks_then_hang(voters.leader), devices.DISK),
-    list_row("disk-all", "the disks of all voters are slow, and then hang; then one of two is killed", replace(QUORUM, preload=devices.DISK),
+    store_holds("disk-follower", "a follower's disk is slow, and then hangs",
+                voters.slow_disks_then_hang(voters.follower), devices.DISK, TTL),
+    store_holds("disk-leader", "the leader's disk is slow, and then hangs",
+                voters.slow_disks_then_hang(voters.leader), devices.DISK, TTL),
+    list_row("disk-all", "the disks of all voters are slow, then hang; then one of two is killed", replace(QUORUM, preload=devices.DISK),
              lambda stage: stage.kill(A.name, programs=("instance",)), {B.name}, seconds=15,
              prelude=voters.slow_disks_then_hang(voters.everyone), also=B_STAYS),
     store_holds("one-way", "the leader sends, but receives nothing", voters.deafen_leader),

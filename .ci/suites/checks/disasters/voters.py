@@ -36,7 +36,8 @@ def leader(stage: Stage) -> list[Host]:
 def follower(stage: Stage) -> list[Host]:
     """Prefers the follower with the most client connections."""
     leaders = _elected(stage)
-    return [max((host for host in everyone(stage) if host not in leaders), key=lambda host: metric(stage, host, "rollcall_client_connections"))]
+    followers = [host for host in everyone(stage) if host not in leaders]
+    return [max(followers, key=lambda host: metric(stage, host, "rollcall_client_connections"))]
 
 
 def _elected(stage: Stage) -> list[Host]:
@@ -125,7 +126,7 @@ def lose_busiest(stage: Stage) -> None:
     """Kills the voter to which most agents of instances are connected."""
     hosts = [stage.network.hosts[node.name] for node in stage.agents.layout.nodes if node.serves]
     sockets = [host.run("ss", "-Htn", "state", "established") for host in hosts]
-    max(everyone(stage), key=lambda voter: sum(f"{voter.address}:" in each or f"{voter.address}]:" in each for each in sockets)).kill("agent")
+    max(everyone(stage), key=lambda voter: sum(f"{voter.address}:" in each.replace("]", "") for each in sockets)).kill("agent")
 
 
 def return_reader_first(stage: Stage) -> None:
