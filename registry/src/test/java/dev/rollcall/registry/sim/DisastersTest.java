@@ -205,7 +205,7 @@ class DisastersTest {
         expect(3_000, "e2 e3");
         events.run(77_000);
         long ofWeb = 4 * 80_000 / 2_500;
-        assertEquals(ofWeb + 1, east.sidecar().table.probes() - before, 4);
+        assertEquals(ofWeb + 1.0, (double) (east.sidecar().table.probes() - before), 4);
     }
 
     @Test

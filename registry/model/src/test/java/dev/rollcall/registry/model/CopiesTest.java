@@ -85,7 +85,8 @@ class CopiesTest {
                                 true,
                                 StatusWeights.class,
                                 new StatusWeights(7, 3),
-                                WarmUp.class, WarmUp.of(Duration.ofSeconds(60)),
+                                WarmUp.class,
+                                WarmUp.of(Duration.ofSeconds(60)),
                                 Map.class,
                                 Map.of("grpc", 9090),
                                 List.class,
@@ -162,11 +163,18 @@ class CopiesTest {
 
     @Test
     void recordHasTheOpenPortOfACriticalInstanceButNotThatItIsKept() {
-        Instance kept = INSTANCE.withStatus(Status.CRITICAL).withDetails(INSTANCE.details().withFailure(Failure.KEPT));
+        Instance kept = INSTANCE.withStatus(Status.CRITICAL)
+                .withDetails(INSTANCE.details().withFailure(Failure.KEPT));
         String key = InstanceRecord.instanceKey("name", "i1");
-        assertEquals(Failure.PORT_OPEN, InstanceRecord.decode(key, InstanceRecord.encode(kept).encode()).details().failure());
-        String draining = InstanceRecord.encode(kept.withStatus(Status.DRAINING)).encode();
-        assertEquals(Failure.NONE, InstanceRecord.decode(key, draining).details().failure());
+        assertEquals(
+                Failure.PORT_OPEN,
+                InstanceRecord.decode(key, InstanceRecord.encode(kept).encode())
+                        .details()
+                        .failure());
+        String draining =
+                InstanceRecord.encode(kept.withStatus(Status.DRAINING)).encode();
+        assertEquals(
+                Failure.NONE, InstanceRecord.decode(key, draining).details().failure());
     }
 
     @Test
