@@ -12,6 +12,7 @@ import dev.rollcall.agent.member.Member;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.apply.AutoCompactor;
 import dev.rollcall.agent.member.consensus.Fatal;
+import dev.rollcall.agent.member.consensus.LeaderStability;
 import dev.rollcall.agent.member.etcd.MemberBackend;
 import dev.rollcall.agent.member.etcd.common.EtcdLimits;
 import dev.rollcall.agent.member.etcd.common.MemberComponents;

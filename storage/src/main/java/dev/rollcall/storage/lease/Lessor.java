@@ -123,11 +123,11 @@ public final class Lessor {
 
     /** Stops all timers. Called when this member is no longer the leader. */
     public void resign() {
+        missing = new MissingAgents();
         term = 0;
         firstUntimed = null;
         slots.clear();
         queue.clear();
-        missing = new MissingAgents();
         inFlight = List.of();
     }
 
@@ -141,6 +141,17 @@ public final class Lessor {
         Lease lease = timed(leaseId);
         if (lease != null && lease.instanceCount > 0) {
             missing.add(leaseId, now * TICK_MS);
+        }
+    }
+
+    /** Notes that the process of a member has ended, and with it the holder of its {@link OwnLeaseIds own leases}. */
+    public void memberGone(long memberId) {
+        for (Iterator<Lease> leases = table.from(OwnLeaseIds.first(memberId)); leases.hasNext(); ) {
+            long id = leases.next().id;
+            if (id != OwnLeaseIds.of(memberId, id)) {
+                return;
+            }
+            disconnected(id);
         }
     }
 

@@ -121,7 +121,7 @@ class LessorTest {
         lessor.renew(1);
         ticks(4 * SECOND);
         assertEquals(Map.of(), lessor.takeNotices(), "a lease without instances has no agent");
-        ticks(SECOND / 5);
+        ticks(SECOND / 6);
         assertEquals(Map.of(1L, true), lessor.takeNotices());
         assertEquals(Map.of(), lessor.takeNotices());
         ticks(4 * SECOND);
@@ -139,6 +139,19 @@ class LessorTest {
         assertEquals(Map.of(1L, true), lessor.takeNotices());
         assertEquals(List.of(), ticks(10 * SECOND));
         assertEquals(List.of(1L), ticks(1));
+    }
+
+    @Test
+    void agentOfAMemberIsMissingWhenThatMemberIsGone() {
+        agents(1);
+        long own = OwnLeaseIds.of(-7, 99);
+        for (long id : List.of(own, OwnLeaseIds.of(-6, 0))) {
+            grant(id, 10);
+            table.attach(id, ("rollcall/instances/web/" + id).getBytes(StandardCharsets.US_ASCII));
+        }
+        lessor.becomeLeader(5);
+        lessor.memberGone(-7);
+        assertEquals(Map.of(own, true), lessor.takeNotices());
     }
 
     @Test

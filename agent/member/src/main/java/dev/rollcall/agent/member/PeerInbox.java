@@ -88,6 +88,7 @@ public record PeerInbox(
     public void gone(long peer) {
         log.debug("peer {}: process stopped, connection refused", Long.toHexString(peer));
         consensus.peerGone(peer);
+        leases.get().memberGone(peer);
     }
 
     @Override

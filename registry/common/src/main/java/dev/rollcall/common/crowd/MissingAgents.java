@@ -19,7 +19,10 @@ public final class MissingAgents {
     /** A lease that could not be added is due again after this time. */
     public static final long RETRY_MS = 1_000;
 
-    private static final long REPEAT_MS = 4_000;
+    /** The agents of a voter that has just died are still moving their watches. Each further pause is three times as long. */
+    private static final long FIRST_REPEAT_MS = 250;
+
+    private static final long MAX_REPEAT_MS = 4_000;
 
     /** By how much a renewal may be later than usual. */
     private static final long TOLERANCE_MS = 600;
@@ -36,6 +39,7 @@ public final class MissingAgents {
     private long paidMs = Long.MIN_VALUE;
 
     private long repeatMs;
+    private long pauseMs;
 
     /**
      * Returns the time without a renewal after which a holder is missing. Agents renew after a third of the TTL. Another program that takes
@@ -57,7 +61,10 @@ public final class MissingAgents {
             return false;
         }
         paidMs = nextPaidMs;
-        repeatMs = missing.isEmpty() ? nowMs + REPEAT_MS : repeatMs;
+        if (missing.isEmpty()) {
+            pauseMs = FIRST_REPEAT_MS;
+            repeatMs = nowMs + pauseMs;
+        }
         missing.add(lease);
         due.put(lease, true);
         return true;
@@ -79,7 +86,8 @@ public final class MissingAgents {
     /** Returns the notices to send now: for each lease, whether its holder is missing or has returned. */
     public Map<Long, Boolean> takeNotices(long nowMs) {
         if (!missing.isEmpty() && nowMs >= repeatMs) {
-            repeatMs = nowMs + REPEAT_MS;
+            pauseMs = Math.min(MAX_REPEAT_MS, 3 * pauseMs);
+            repeatMs = nowMs + pauseMs;
             missing.forEach(lease -> due.put(lease, true));
         }
         if (due.isEmpty()) {

@@ -98,6 +98,26 @@ class MissingAgentIT {
                 () -> !readers.get(0).get("/v1/services/web?all=true").body().contains("\"reachable\":true"));
     }
 
+    @Test
+    void soDoesTheInstanceOfAVoter() throws Exception {
+        services.add(new ServerSocket(0, 1_000, InetAddress.getLoopbackAddress()));
+        AgentProcess voter = cluster.agent(0);
+        voter.kill();
+        voter.withArguments(
+                "--service=web",
+                "--service-id=web-v",
+                "--service-address=127.0.0.1",
+                "--service-port=" + services.get(INSTANCES).getLocalPort(),
+                "--ttl=1h");
+        voter.start();
+        readers.remove(0);
+        awaitLists("web-0 web-1 web-2 web-v");
+
+        voter.kill();
+        services.get(INSTANCES).close();
+        awaitLists("web-0 web-1 web-2");
+    }
+
     private void awaitLists(String ids) {
         readers.forEach(
                 reader -> Await.until("the list is " + ids, () -> listOf(reader).equals(ids)));

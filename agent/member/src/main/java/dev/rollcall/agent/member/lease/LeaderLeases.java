@@ -97,6 +97,8 @@ public final class LeaderLeases {
             boolean renews = request.kind() == Kind.RENEW;
             if (request.kind() == Kind.DISCONNECTED) {
                 lessor.disconnected(request.leaseId());
+            } else if (request.kind() == Kind.MEMBER_GONE) {
+                lessor.memberGone(request.leaseId());
             }
             seconds[i] = renews ? lessor.renew(request.leaseId()) : remaining(request.leaseId());
             if (renews && seconds[i] == Lessor.EXPIRING) {

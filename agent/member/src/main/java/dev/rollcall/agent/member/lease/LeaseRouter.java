@@ -118,6 +118,11 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
         onNotices = listener;
     }
 
+    /** Tells the leader, or the next one, that the process of a member has ended. Any thread. */
+    public void memberGone(long memberId) {
+        var unused = send(new Request(Kind.MEMBER_GONE, memberId), false);
+    }
+
     /** Passes the notices of this leader to its own listener and to these members. Any thread. */
     public void announce(Map<Long, Boolean> notices, Collection<Long> others) {
         byte[] message = LeaseRenewalBatch.ofNotices(notices).encode();

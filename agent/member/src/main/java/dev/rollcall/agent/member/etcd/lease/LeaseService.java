@@ -21,6 +21,7 @@ import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.RequestAccess;
 import dev.rollcall.storage.lease.LeaseTable;
 import dev.rollcall.storage.lease.LeaseView;
+import dev.rollcall.storage.lease.OwnLeaseIds;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import dev.rollcall.storage.row.LeaseRow;
 import io.vertx.core.Future;
@@ -56,17 +57,18 @@ public final class LeaseService {
         RequestChecks.leaseGrant(request);
         // Random ids and the minimum TTL are set here, because the log must contain the final values.
         byte[] grant = LeaseGrantRequest.newBuilder()
-                .setID(request.getID() == 0 ? unusedId() : request.getID())
+                .setID(request.getID() == 0 ? unusedId(context) : request.getID())
                 .setTTL(Math.max(request.getTTL(), TTL_MIN_SECONDS))
                 .build()
                 .toByteArray();
         return shared.writes().write(CommandKind.LEASE_GRANT, grant, context);
     }
 
-    private long unusedId() {
+    private long unusedId(CallContext context) {
         long id;
         do {
             id = shared.runtime().random().nextLong() & Long.MAX_VALUE;
+            id = context.isInternal() ? OwnLeaseIds.of(shared.member().info().memberId(), id) : id;
         } while (id == 0 || store.leases().contains(id));
         return id;
     }

@@ -18,7 +18,7 @@ public record LeaseRenewalBatch(long batchId, List<Request> requests) {
 
     private static final List<Kind> KINDS = List.of(Kind.values());
 
-    /** What a request is about. The positions are part of the wire format, and earlier releases take the last three for the first. */
+    /** What a request is about. The positions are part of the wire format, and earlier releases take any after the second for the first. */
     public enum Kind {
         REMAINING,
         RENEW,
@@ -27,7 +27,9 @@ public record LeaseRenewalBatch(long batchId, List<Request> requests) {
         /** A notice of the leader, without a response: the holder is missing. */
         MISSING,
         /** A notice of the leader, without a response: the holder has renewed the lease again. */
-        RETURNED
+        RETURNED,
+        /** The process of a member has ended. Its id takes the place of a lease. */
+        MEMBER_GONE
     }
 
     /** One request. */

@@ -1,4 +1,4 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.member.consensus;
 
 import dev.rollcall.raft.core.SoftState;
 import java.util.ArrayDeque;
@@ -9,9 +9,9 @@ import java.util.function.LongSupplier;
  * Counts the elections and the stalls of the last ten minutes. {@code doctor} reads the metrics once, so it cannot derive a
  * rate from counters. Thread-safe.
  */
-final class LeaderStability {
+public final class LeaderStability {
     /** The interval between two calls of {@link #sample}. */
-    static final long SAMPLE_MS = 30_000;
+    public static final long SAMPLE_MS = 30_000;
 
     private static final int SAMPLES = 20;
 
@@ -28,31 +28,31 @@ final class LeaderStability {
     private record Totals(long elections, long stalls) {}
 
     /** @param stalls returns how often this member has stalled as the leader since its start */
-    LeaderStability(LongSupplier stalls) {
+    public LeaderStability(LongSupplier stalls) {
         this.stalls = stalls;
         samples.add(new Totals(0, 0));
     }
 
     /** Neither the first leader nor one that is found again in the same term counts as an election. */
-    synchronized void leaderChanged(SoftState now) {
+    public synchronized void leaderChanged(SoftState now) {
         if (now.leader() != 0 && now.term() > term) {
             elections += term == 0 ? 0 : 1;
             term = now.term();
         }
     }
 
-    synchronized void sample() {
+    public synchronized void sample() {
         samples.addLast(new Totals(elections, stalls.getAsLong()));
         if (samples.size() > SAMPLES) {
             samples.removeFirst();
         }
     }
 
-    synchronized long recentElections() {
+    public synchronized long recentElections() {
         return elections - samples.getFirst().elections();
     }
 
-    synchronized long recentStalls() {
+    public synchronized long recentStalls() {
         return stalls.getAsLong() - samples.getFirst().stalls();
     }
 }
