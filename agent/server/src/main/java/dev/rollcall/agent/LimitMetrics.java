@@ -123,10 +123,10 @@ record LimitMetrics(Metrics metrics) {
                         () -> Stream.of(Doubt.Reason.values())
                                 .filter(reason -> reason != Doubt.Reason.NONE)
                                 .collect(Collectors.toMap(Doubt.Reason::text, reason ->
-                                        (double) table.report().unconfirmed(reason))))
+                                        (double) table.doubts().unconfirmed(reason))))
                 .help("Suspects, and instances of services in use whose records the store cannot confirm.");
         metrics.gauge("rollcall_unreachable_instances", () ->
-                        (double) table.report().unreachable())
+                        (double) table.doubts().unreachable())
                 .help("Unconfirmed instances whose last probe by this agent has failed.");
         metrics.gauge("rollcall_kept_instances", () -> (double) table.keptInstances())
                 .help("Failing instances that get traffic under a rule of 'rollcall protect'.");

@@ -87,8 +87,8 @@ class DisastersTest {
 
         expect(13_000, "w1");
         assertEquals(List.of("e1 e2 e3", "w1"), lists);
-        assertEquals(3, east.sidecar().table.report().unreachable());
-        assertEquals(4, east.sidecar().table.report().unconfirmed(Doubt.Reason.NO_STORE));
+        assertEquals(3, east.sidecar().table.doubts().unreachable());
+        assertEquals(4, east.sidecar().table.doubts().unconfirmed(Doubt.Reason.NO_STORE));
         east.dead.clear();
         expect(5_000, "e1 e2 w1");
         expect(31_000, "e1 e2");
@@ -236,7 +236,7 @@ class DisastersTest {
         loseQuorum();
         events.run(60_000);
 
-        assertEquals(300, east.sidecar().table.report().unreachable());
+        assertEquals(300, east.sidecar().table.doubts().unreachable());
         assertEquals(1, lists.size());
     }
 

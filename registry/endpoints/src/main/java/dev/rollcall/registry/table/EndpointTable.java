@@ -13,7 +13,6 @@ import dev.rollcall.registry.table.corrections.LossConfirmation;
 import dev.rollcall.registry.table.corrections.MassLossProtection;
 import dev.rollcall.registry.table.corrections.Prober;
 import dev.rollcall.registry.table.corrections.SuspectKeeper;
-import dev.rollcall.registry.table.records.ClientUses;
 import dev.rollcall.registry.table.records.Following;
 import dev.rollcall.registry.table.records.Freshness;
 import dev.rollcall.registry.table.records.NotLoadedException;
@@ -135,7 +134,7 @@ public final class EndpointTable implements Lookup {
         this.uses = new ClientUses(loop::monotonicMs);
         this.lists = model.lists;
         this.review = new TableReview(this, protection, newProbes, probeIntervalMs);
-        this.scope = new TableScope(new Following(loop, store, lists, readers), uses, null);
+        this.scope = new TableScope(new Following(loop, store, lists, readers), null);
         this.omissions = new OmissionWatch(loop, lists, () -> scope.relist());
         this.suspects = new SuspectKeeper(loop, store, model.corrections, this::suspectsChanged, review::runSoon);
         this.sites = new Sites(this, topics);
@@ -201,7 +200,7 @@ public final class EndpointTable implements Lookup {
      * @return this table
      */
     public EndpointTable onDemand(OnDemand options) {
-        scope = new TableScope(new Following(loop, store, lists, readers), uses, options);
+        scope = new TableScope(new Following(loop, store, lists, readers), options);
         return this;
     }
 
@@ -435,6 +434,18 @@ public final class EndpointTable implements Lookup {
         return freshness().isAtBest(Freshness.STALE);
     }
 
+    /** @deprecated use {@link #freshness} */
+    @Deprecated(since = "0.5.0")
+    public boolean isUnconfirmed() {
+        return freshness().isAtBest(Freshness.OLD);
+    }
+
+    /** @deprecated use {@link #freshness} */
+    @Deprecated(since = "0.5.0")
+    public boolean isFromDisk() {
+        return freshness() == Freshness.SAVED;
+    }
+
     /** Whether the table may lack recent changes: it {@link #isStale}, or the store does not respond. */
     public boolean isOutdated() {
         return freshness() != Freshness.CURRENT;
@@ -589,7 +600,7 @@ public final class EndpointTable implements Lookup {
     }
 
     @API(status = API.Status.INTERNAL)
-    public TableReport report() {
+    public DoubtReport doubts() {
         return review.report;
     }
 
@@ -675,6 +686,11 @@ public final class EndpointTable implements Lookup {
         @Override
         public Set<String> subscribed() {
             return topics.names();
+        }
+
+        @Override
+        public Set<String> watched() {
+            return uses.watched();
         }
 
         @Override

@@ -34,7 +34,7 @@ final class TableReview {
 
     private static final long MAX_BATCH_MS = 100;
 
-    final TableReport report = new TableReport();
+    final DoubtReport report = new DoubtReport();
 
     private final EndpointTable local;
     private final MassLossProtection protection;

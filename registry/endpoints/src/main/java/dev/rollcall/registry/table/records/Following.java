@@ -14,6 +14,9 @@ public record Following(EventLoopExecutor loop, KeyValue store, StoredLists list
         /** Returns the services that have subscribers, without {@link #ANY}. */
         Set<String> subscribed();
 
+        /** Returns the services that stay in use without lookups, because a client watches the health of all. */
+        Set<String> watched();
+
         boolean hasSubscribers(String service);
 
         /** Whether a lookup of a service has any instances. */

@@ -30,7 +30,7 @@ public final class ServiceUses {
     }
 
     /** Returns the services whose last use was in a step that began at this time or later. */
-    Stream<String> since(long timeMs) {
+    public Stream<String> since(long timeMs) {
         return lastUse.entrySet().stream()
                 .filter(use -> use.getValue() >= timeMs)
                 .map(Map.Entry::getKey);

@@ -52,7 +52,6 @@ public final class TableScope {
     private final EventLoopExecutor loop;
     private final StoredLists lists;
     private final Following.Readers readers;
-    private final ClientUses ofClients;
     private final @Nullable HoldOptions options;
     private final ServiceUses uses = new ServiceUses(MAX_USED_SERVICES);
     private final SavedNames saved;
@@ -91,12 +90,11 @@ public final class TableScope {
      *
      * @param options null for a table that always follows all services
      */
-    public TableScope(Following table, ClientUses ofClients, @Nullable HoldOptions options) {
+    public TableScope(Following table, @Nullable HoldOptions options) {
         this.table = table;
         this.loop = table.loop();
         this.lists = table.lists();
         this.readers = table.readers();
-        this.ofClients = ofClients;
         this.options = options;
         this.saved = new SavedNames(loop, options == null ? null : options.savedNames());
         this.countRetries = new Backoff(50, 3_000, loop.random());
@@ -237,7 +235,7 @@ public final class TableScope {
             return;
         }
         loop.after(REVIEW_MS, this::review);
-        ofClients.watched().forEach(uses::touch);
+        readers.watched().forEach(uses::touch);
         Part current = part;
         if (current == null) {
             uses.advance(loop.monotonicMs());

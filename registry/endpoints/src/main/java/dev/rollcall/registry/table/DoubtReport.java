@@ -15,9 +15,9 @@ import org.slf4j.LoggerFactory;
 
 /** Tells operators where the lists of this agent differ from the store: one log line for each change, and numbers for metrics. */
 @API(status = API.Status.INTERNAL)
-public final class TableReport {
+public final class DoubtReport {
 
-    private static final Logger LOG = LoggerFactory.getLogger(TableReport.class);
+    private static final Logger LOG = LoggerFactory.getLogger(DoubtReport.class);
 
     /** A difference is logged when it has lasted this long, so that a write that is only slow causes no line. */
     private static final long LOG_DELAY_MS = 2_000;
@@ -29,7 +29,7 @@ public final class TableReport {
     private volatile Map<Doubt.Reason, Integer> unconfirmed = Map.of();
     private volatile long unreachable;
 
-    TableReport() {}
+    DoubtReport() {}
 
     /** Returns the number of suspects, of overruled records, or of the other unconfirmed endpoints that are probed. Thread-safe. */
     public int unconfirmed(Doubt.Reason reason) {

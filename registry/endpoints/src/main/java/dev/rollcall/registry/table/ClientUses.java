@@ -1,11 +1,13 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.table;
 
+import dev.rollcall.registry.table.records.ServiceUses;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.apiguardian.api.API;
 
 /**
  * The services that the clients of this agent have looked up or followed in the last hour. Thread-safe.
@@ -13,6 +15,7 @@ import java.util.stream.Stream;
  * <p>Some clients, such as Traefik, watch the health of all services, and look theirs up only after a change. While such a health watch
  * lasts, a service that was looked up once stays in use.
  */
+@API(status = API.Status.INTERNAL)
 public final class ClientUses {
     private static final long KEPT_MS = 3_600_000;
     private static final int MAX_NAMES = 2_000;
@@ -26,7 +29,7 @@ public final class ClientUses {
     private final LongSupplier clockMs;
     private volatile long watchedUntilMs = Long.MIN_VALUE;
 
-    public ClientUses(LongSupplier clockMs) {
+    ClientUses(LongSupplier clockMs) {
         this.clockMs = clockMs;
         uses.advance(clockMs.getAsLong());
     }
@@ -37,7 +40,7 @@ public final class ClientUses {
     }
 
     /** Returns the services that a health watch keeps in use; none without one. */
-    public Set<String> watched() {
+    Set<String> watched() {
         return clockMs.getAsLong() < watchedUntilMs ? uses.names() : Set.of();
     }
 
@@ -51,23 +54,23 @@ public final class ClientUses {
         return uses.names().stream().sorted().toList();
     }
 
-    public void touch(String service) {
+    void touch(String service) {
         if (uses.touch(service)) {
             onNew.forEach(Runnable::run);
         }
     }
 
     /** Begins the next step of the clock, with which later uses are noted. */
-    public void advance(long nowMs) {
+    void advance(long nowMs) {
         uses.advance(nowMs);
     }
 
-    public Stream<String> since(long timeMs) {
+    Stream<String> since(long timeMs) {
         return Stream.concat(uses.since(timeMs), watched().stream());
     }
 
     /** @param followed services with a subscriber; those that a client has subscribed to stay in use */
-    public void expire(long nowMs, Predicate<String> followed) {
+    void expire(long nowMs, Predicate<String> followed) {
         uses.advance(nowMs);
         names().stream().filter(followed).forEach(uses::touch);
         uses.forgetBefore(nowMs - KEPT_MS);
