@@ -71,16 +71,16 @@ ZONE_WITH_QUORUM = [replace(A, zone="a", voter=True), replace(B, zone="a", voter
 PROTECTED = Layout([replace(GATEWAY, flags=("--protection=always",)), V1, A])
 
 FIRST = Row("1", "the zone with the quorum and all instances vanishes †", Layout([GATEWAY, *ZONE_WITH_QUORUM, W1, W2], (FAILOVER,)),
-            lambda stage: stage.vanish(*ABC), WEST, seconds=15, failures=15, costlier={"grpc": 75}, clients=ALL_CLIENTS)
+            lambda stage: stage.vanish(*ABC), WEST, seconds=6, failures=15, costlier={"grpc": 75}, clients=ALL_CLIENTS)
 
 LOSSES = [
     FIRST,
     replace(FIRST, name="1-secure", title="row 1 with TLS, authentication and `--hold-used-only` †", consul=False,
             layout=Layout([replace(GATEWAY, flags=("--hold-used-only",)), *ZONE_WITH_QUORUM, W1, W2], (FAILOVER,), secure=True)),
     Row("2", "all three hosts vanish †", THREE_AND_WEST,
-        lambda stage: stage.vanish(*ABC), WEST, seconds=15, failures=15),
+        lambda stage: stage.vanish(*ABC), WEST, seconds=6, failures=15),
     Row("3", "all three are killed with their agents †", THREE_AND_WEST,
-        lambda stage: stage.kill(*ABC), WEST, seconds=12, failures=2),
+        lambda stage: stage.kill(*ABC), WEST, seconds=1, failures=2),
     Row("4", "all three freeze with their agents †", THREE_AND_WEST,
         lambda stage: stage.freeze(*ABC), WEST, seconds=12, failures=None, tolerated=frozenset(ABC),
         also=(figures.failed_share(after=30, until=36),)),
@@ -89,7 +89,7 @@ LOSSES = [
         lambda stage: stage.drain(A.name), {B.name}, seconds=AT_ONCE, failures=0, prelude=lambda stage: stage.isolate(*WEST), consul=False),
     Row("6", "a zone with three of four instances vanishes",
         Layout([GATEWAY, V1, *(replace(node, zone="a") for node in (A, B, C)), replace(D, zone="b")]),
-        lambda stage: stage.vanish(*ABC), {D.name}, seconds=15, failures=8, costlier={"nginx": 30}),
+        lambda stage: stage.vanish(*ABC), {D.name}, seconds=6, failures=8, costlier={"nginx": 30}),
     Row("7", "the quorum is lost, then an instance is killed", Layout([*THREE.nodes, V2, V3]),
         lambda stage: stage.kill(A.name, programs=("instance",)), BC, seconds=6, failures=1,
         prelude=lambda stage: stage.vanish(V1.name, V2.name), clients=ALL_CLIENTS),

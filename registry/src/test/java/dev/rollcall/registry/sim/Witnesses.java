@@ -121,8 +121,9 @@ final class Witnesses {
         for (int step = 0; step < STEPS; step++) {
             events.run(random.nextLong(TTL_MS));
             Server hit = servers.get(random.nextInt(servers.size()));
-            switch (random.nextInt(3)) {
+            switch (random.nextInt(4)) {
                 case 0 -> killTogether(hit);
+                case 3 -> loseAllHostsBut(hit);
                 case 1 -> loseAgentAlone(hit);
                 default -> failChecks();
             }
@@ -143,6 +144,24 @@ final class Witnesses {
         events.run(List.of(1_000, 3_000, 6_000).get(kind) + SLACK_MS);
         site.nodes.forEach(node -> require(!listed(node).contains(server.id), node, "still lists " + server.id));
         events.run(random.nextLong(TTL_MS));
+    }
+
+    /** Invariant: a dead instance that has left does not return as a suspect when its lease ends. */
+    private void loseAllHostsBut(Server survivor) {
+        trace("all hosts vanish except that of " + survivor.id);
+        for (Server server : servers) {
+            if (!server.equals(survivor)) {
+                server.loseAgent(false);
+                server.die(Outcome.FAIL);
+                server.renewedMs = events.nowMs() - random.nextLong(TTL_MS / 3);
+            }
+        }
+        events.run(6_000 + SLACK_MS);
+        for (long ms = 0; ms < TTL_MS; ms += TICK_MS) {
+            site.nodes.forEach(
+                    node -> require(listed(node).equals(Set.of(survivor.id)), node, "lists a vanished host"));
+            events.run(TICK_MS);
+        }
     }
 
     private void loseAgentAlone(Server server) {

@@ -123,7 +123,7 @@ public final class Corrections implements RecordListener {
     public void removed(Instance last, boolean deleted) {
         boolean canExpire = !lasting.remove(last);
         if (canExpire && deleted && last.isEndpoint() && makeRoomForLoss(last)) {
-            protection.lost(last, clockMs.getAsLong());
+            protection.lost(unconfirmed.withLastFailure(last), clockMs.getAsLong());
             undecided.add(last.service());
         }
     }

@@ -291,6 +291,10 @@ public final class MassLossProtection {
         switch (outcome) {
             case PASS, WARN -> {
                 loss.failures = 0;
+                if (loss.instance.details().doubt().reach().hasFailed()) {
+                    loss.instance =
+                            loss.instance.withDetails(loss.instance.details().withDoubt(Doubt.LEASE_EXPIRED));
+                }
                 ServiceLosses lost = services.get(loss.instance.service());
                 if (always && lost != null && lost.endpoints == 0 && !loss.shortened) {
                     loss.untilMs = nowMs + SUSPECT_MS;
@@ -375,6 +379,10 @@ public final class MassLossProtection {
         String reason = alone ? "its registration expired" : "its registration expired together with others";
         return CheckTags.without(instance)
                 .withStatus(Status.SUSPECT)
-                .withDetails(instance.details().withReason(reason).withDoubt(Doubt.LEASE_EXPIRED));
+                .withDetails(instance.details()
+                        .withReason(reason)
+                        .withDoubt(new Doubt(
+                                Doubt.Reason.LEASE_EXPIRED,
+                                instance.details().doubt().reach())));
     }
 }

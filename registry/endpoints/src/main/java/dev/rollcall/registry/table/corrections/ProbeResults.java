@@ -28,13 +28,16 @@ final class ProbeResults {
     }
 
     private static final class Endpoint {
-        Doubt.Reach reach = Doubt.Reach.UNKNOWN;
+        Doubt.Reach reach;
         /** The last time at which it may have been alive. */
         long aliveMs;
         /** Whether it has been unreachable for its TTL. */
         boolean wasDead;
 
-        Endpoint(long aliveMs) {
+        /** A suspect brings the last failure of its record along. */
+        Endpoint(Instance instance, long aliveMs) {
+            this.reach = instance.details().doubt().reach();
+            this.wasDead = reach == Doubt.Reach.REOPENED;
             this.aliveMs = aliveMs;
         }
     }
@@ -51,7 +54,7 @@ final class ProbeResults {
 
     Doubt.Reach of(Instance instance) {
         Endpoint endpoint = endpoints.get(new Key(instance));
-        return endpoint == null ? Doubt.Reach.UNKNOWN : endpoint.reach;
+        return endpoint == null ? instance.details().doubt().reach() : endpoint.reach;
     }
 
     int size() {
@@ -63,7 +66,7 @@ final class ProbeResults {
     }
 
     void presumeDead(Instance instance) {
-        Endpoint endpoint = endpoints.computeIfAbsent(new Key(instance), first -> new Endpoint(0));
+        Endpoint endpoint = endpoints.computeIfAbsent(new Key(instance), first -> new Endpoint(instance, 0));
         endpoint.wasDead = true;
         endpoint.reach = Doubt.Reach.REOPENED;
     }
@@ -79,7 +82,7 @@ final class ProbeResults {
         List<Endpoint> reopened = new ArrayList<>();
         for (Instance instance : unconfirmed) {
             Endpoint endpoint =
-                    endpoints.computeIfAbsent(new Key(instance), first -> new Endpoint(probed.confirmedMs()));
+                    endpoints.computeIfAbsent(new Key(instance), first -> new Endpoint(instance, probed.confirmedMs()));
             Doubt.Reach reach = probed.reach().apply(instance);
             if (reach == Doubt.Reach.REACHED && endpoint.wasDead) {
                 reopened.add(endpoint);

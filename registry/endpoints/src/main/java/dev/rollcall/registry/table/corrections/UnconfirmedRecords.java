@@ -139,6 +139,15 @@ public final class UnconfirmedRecords {
         }
     }
 
+    /** Returns an instance whose record has ended with its failed probe, so that it does not come back as a suspect. */
+    Instance withLastFailure(Instance lost) {
+        ProbeResults probed = results.get(lost.service());
+        Doubt.Reach reach = probed == null ? Doubt.Reach.UNKNOWN : probed.of(lost);
+        return reach.hasFailed()
+                ? lost.withDetails(lost.details().withDoubt(new Doubt(Doubt.Reason.LEASE_EXPIRED, reach)))
+                : lost;
+    }
+
     /** Returns the stored instances whose last probe has failed. */
     public Stream<Instance> unreachable() {
         return results.entrySet().stream()
@@ -271,7 +280,7 @@ public final class UnconfirmedRecords {
             return listed;
         }
         ProbeResults probed = results.get(listed.service());
-        Doubt doubt = new Doubt(why, probed == null ? Doubt.Reach.UNKNOWN : probed.of(listed));
+        Doubt doubt = new Doubt(why, probed == null ? listed.details().doubt().reach() : probed.of(listed));
         return doubt.equals(listed.details().doubt())
                 ? listed
                 : listed.withDetails(listed.details().withDoubt(doubt));
