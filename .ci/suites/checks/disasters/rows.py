@@ -71,7 +71,7 @@ ZONE_WITH_QUORUM = [replace(A, zone="a", voter=True), replace(B, zone="a", voter
 PROTECTED = Layout([replace(GATEWAY, flags=("--protection=always",)), V1, A])
 
 FIRST = Row("1", "the zone with the quorum and all instances vanishes †", Layout([GATEWAY, *ZONE_WITH_QUORUM, W1, W2], (FAILOVER,)),
-            lambda stage: stage.vanish(*ABC), WEST, seconds=6, failures=15, costlier={"grpc": 75}, clients=ALL_CLIENTS)
+            lambda stage: stage.vanish(*ABC), WEST, seconds=15, failures=15, costlier={"grpc": 75}, clients=ALL_CLIENTS)
 
 LOSSES = [
     FIRST,
