@@ -1,6 +1,7 @@
 package dev.rollcall.registry.sim;
 
 import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -207,13 +208,17 @@ final class Disasters {
         List<Instance> serving = known(node).stream().filter(this::serves).toList();
         boolean right = !list.endpoints().isEmpty() && list.endpoints().stream().allMatch(this::serves);
         require(serving.isEmpty() || right, node, "has not found the instances that serve");
+        // The agent cannot know that the program at a reopened address is the same one.
+        List<Instance> trusted = serving.stream()
+                .filter(one -> one.details().doubt().reach() != Doubt.Reach.REOPENED)
+                .toList();
         require(
-                serving.stream().allMatch(one -> isWithdrawn(list, one))
+                trusted.stream().allMatch(one -> isWithdrawn(list, one))
                         || list.endpoints().stream().noneMatch(one -> isWithdrawn(list, one)),
                 node,
                 "uses a part at 0 % without need");
         require(
-                serving.stream().allMatch(one -> isWithdrawn(list, one) || one.status() == Status.SUSPECT)
+                trusted.stream().allMatch(one -> isWithdrawn(list, one) || one.status() == Status.SUSPECT)
                         || list.endpoints().stream().anyMatch(one -> one.status() != Status.SUSPECT),
                 node,
                 "lets suspects hold back a failover");

@@ -12,6 +12,7 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +58,8 @@ class MissingAgentIT {
             agents.get(i).start();
         }
         IntStream.range(0, cluster.size())
-                .forEach(i -> readers.add(new AgentMonitor(cluster.agent(i).clientPort())));
+                .forEach(i ->
+                        readers.add(new AgentMonitor(URI.create(cluster.url(i)).getPort())));
         readers.add(new AgentMonitor(ports.get(INSTANCES)));
         readers.forEach(AgentMonitor::awaitReady);
         awaitLists("web-0 web-1 web-2");
