@@ -160,6 +160,21 @@ class DisastersTest {
     }
 
     @Test
+    void agentThatReachesNothingListsAllWhenTheQuorumReturns() {
+        east.sidecar().follow("web");
+        east.sidecar().blocked = Outcome.REFUSED;
+        loseQuorum();
+        events.run(30_000);
+        east.nodes.forEach(node -> node.link.setCut(false));
+        east.set("web", "e4", Status.PASSING);
+        for (int step = 0; step < 200 && !east.sidecar().find("web").contains("e4"); step++) {
+            events.run(100);
+        }
+        events.run(2_000);
+        assertEquals("e1 e2 e3 e4", east.sidecar().find("web"));
+    }
+
+    @Test
     void restoredRecordOfADeadInstanceGetsNoTraffic() {
         List<String> lists = east.sidecar().follow("web");
         Runnable backup = east.store.keys.backup();

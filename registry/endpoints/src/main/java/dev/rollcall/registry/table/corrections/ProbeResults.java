@@ -65,6 +65,10 @@ final class ProbeResults {
         return endpoints.values().stream().anyMatch(endpoint -> endpoint.reach.hasFailed());
     }
 
+    boolean hasSuccesses() {
+        return endpoints.values().stream().anyMatch(endpoint -> endpoint.reach == Doubt.Reach.REACHED);
+    }
+
     void presumeDead(Instance instance) {
         Endpoint endpoint = endpoints.computeIfAbsent(new Key(instance), first -> new Endpoint(instance, 0));
         endpoint.wasDead = true;

@@ -160,6 +160,8 @@ public final class UnconfirmedRecords {
         if (next != ofTable) {
             changed.addAll(results.keySet());
             if (next == Doubt.Reason.NONE) {
+                // Failures without any success may be those of a firewall, and end with the outage.
+                results.values().removeIf(probed -> !probed.hasSuccesses());
                 // A new leader extends all leases, also those of the agents that have died in the outage.
                 unreachable()
                         .filter(instance -> instance.site().isEmpty())
