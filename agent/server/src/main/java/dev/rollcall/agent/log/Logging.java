@@ -71,9 +71,8 @@ public final class Logging extends ContextAwareBase implements Configurator {
         }
         // Hazelcast warns about JVM options for networking and about features that are disabled on purpose.
         context.getLogger("com.hazelcast").setLevel(Level.ERROR);
-        // Vert.x logs a broken connection as an error, without a stack trace, even if the request on it fails too.
-        context.getLogger("io.vertx.core.net.impl.ConnectionBase")
-                .setLevel(level == LogLevel.DEBUG ? Level.ERROR : Level.OFF);
+        // Vert.x logs a broken connection as an error that names no peer, although the request on it fails too.
+        context.getLogger("io.vertx.core.net.impl.ConnectionBase").setLevel(Level.OFF);
         // The SQLite driver logs a stack trace for each attempt to load its library. A failed start has one line.
         context.getLogger("org.sqlite").setLevel(level == LogLevel.DEBUG ? Level.ERROR : Level.OFF);
         // Netty logs a stack trace for each connection that is accepted during shutdown.

@@ -91,6 +91,16 @@ class LoggingTest {
         assertFalse(LoggerFactory.getLogger("io.netty.util").isDebugEnabled());
     }
 
+    @Test
+    void brokenConnectionIsNoErrorInADebugLog() {
+        System.setErr(new PrintStream(lines, true, StandardCharsets.UTF_8));
+        configure(LogFormat.TEXT, LogLevel.DEBUG);
+
+        LoggerFactory.getLogger("io.vertx.core.net.impl.ConnectionBase").error("Connection reset");
+
+        assertEquals("", lines.toString(StandardCharsets.UTF_8));
+    }
+
     private static void configure(LogFormat format, LogLevel level) {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         Logging.configure(context, Logging.console(context, format), level);
