@@ -556,6 +556,8 @@
             <showWarnings>true</showWarnings>
             <compilerArgs>
               <arg>-Xlint:all,-processing,-serial,-classfile</arg>
+              <!-- A dead link in a comment would stop the Javadoc of a release. -->
+              <arg>-Xdoclint:reference/protected</arg>
               <arg>${warnings.fail}</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <!-- Joining strings through invokedynamic makes some ninety classes at each start, which no archive holds. -->

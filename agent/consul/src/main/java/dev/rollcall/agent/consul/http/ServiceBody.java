@@ -36,7 +36,7 @@ public final class ServiceBody {
     }
 
     /**
-     * Converts a service. The id, and a name that is not a DNS label, are replaced by derived ones and kept as {@link
+     * Converts a service. The id, and a name that is not a DNS label, are replaced by derived ones and kept as {@code
      * ServiceAttributes}.
      *
      * @param agent name of this agent

@@ -103,7 +103,7 @@ public record SavedListsFile(Path path, int maxBytes) {
     /**
      * What is read.
      *
-     * @param bySite the records by site and service. The directory is the local service {@link HeldServices#NONE}
+     * @param bySite the records by site and service. The directory is the local service {@link StoredLists#DIRECTORY}
      */
     public record Content(Header header, Map<String, Map<String, List<Pair>>> bySite, boolean allServices) {}
 
