@@ -399,14 +399,22 @@ class RecordFloodIT {
 
     private void probe() throws Exception {
         for (LimitedAgent agent : List.of(voter, client)) {
-            assertEquals(200, status(agent.monitor.port(), "/livez"), agent::lastLines);
-            assertEquals(200, status(agent.monitor.port(), "/readyz"), agent::lastLines);
+            assertPasses(agent, "/livez");
+            assertPasses(agent, "/readyz");
             HttpResponse<String> web = agent.monitor.get("/v1/services/web");
             boolean cut = web.statusCode() == 503 && web.body().contains("no memory");
             assertTrue(cut || hasInstance(web), () -> agent + ": " + web.body());
             outcomes.merge(cut ? "web left out" : "web listed", 1, Integer::sum);
         }
         assertEquals(200, status(metricsPort, "/livez"));
+    }
+
+    /** The body of a failed probe names the check and its reason. */
+    private static void assertPasses(LimitedAgent agent, String probe) throws IOException {
+        try (Socket socket = request(agent.monitor.port(), probe, "Connection: close\r\n")) {
+            String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            assertTrue(response.startsWith("HTTP/1.1 200 "), () -> probe + ": " + response + "\n" + agent.lastLines());
+        }
     }
 
     private static boolean hasInstance(HttpResponse<String> response) {
