@@ -3,11 +3,12 @@
 Each client has its own address, because agents decide by the address whether a delta is enough.
 """
 
+import contextlib
 import html
 import json
 import re
 import signal
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -127,7 +128,21 @@ class Scenario:
 
     def remove_web(self, port: int) -> None:
         self.stage.voter.call("DELETE", f"/v1/services/web/instances/web-{port}", **self.stage.root)
-        self.expected.remove(("web", f"{self.stage.address}:{port}"))
+        self.expected.discard(("web", f"{self.stage.address}:{port}"))
+
+    def drain_web(self, port: int, drain: bool) -> None:
+        self.stage.voter.call("POST", f"/v1/services/web/instances/web-{port}/override", {"drain": drain}, **self.stage.root)
+        self.expected ^= {("web", f"{self.stage.address}:{port}")}
+
+    @contextlib.contextmanager
+    def frozen_clients(self) -> Iterator[None]:
+        """The clients get the changes of the block in one poll."""
+        for host in self.hosts.values():
+            host.freeze("client")
+        yield
+        self.stage.network.until("the agents have the changes", self.agents_agree)
+        for host in self.hosts.values():
+            host.thaw("client")
 
     def full_reads(self) -> dict[str, int]:
         return {name: len(re.findall(client.full_read, (self.hosts[name].directory / "client.log").read_text()))
@@ -150,22 +165,31 @@ class Scenario:
         before = self.full_reads()
         require(all(before.values()), f"a log lacks the first read of all applications: {before}")
         # Frozen clients never see the counts change, so the hash cannot reveal the replacement.
-        for host in self.hosts.values():
-            host.freeze("client")
-        # In the other order, Java's client drops the emptied application, and then has to read everything.
-        self.add_web(9002)
-        self.remove_web(9001)
-        self.stage.network.until("the agents have the replacement", self.agents_agree)
-        for host in self.hosts.values():
-            host.thaw("client")
+        with self.frozen_clients():
+            # In the other order, Java's client drops the emptied application, and then has to read everything.
+            self.add_web(9002)
+            self.remove_web(9001)
         self.expect("all follow a replacement")
         self.check_metadata()
 
         for drain, what in (True, "a drain"), (False, "the end of a drain"):
-            self.stage.voter.call("POST", "/v1/services/web/instances/web-9002/override", {"drain": drain}, **self.stage.root)
-            self.expected ^= {("web", f"{self.stage.address}:9002")}
+            self.drain_web(9002, drain)
             self.expect(f"all follow {what}")
         require(self.full_reads() == before, f"deltas were not enough: the full reads went from {before} to {self.full_reads()}")
+
+    def miss_deletion(self) -> None:
+        self.add_web(9005)
+        self.expect("all follow an addition")
+        self.drain_web(9005, True)
+        self.expect("all follow its drain")
+        with self.frozen_clients():
+            self.remove_web(9005)
+            self.stage.network.until("a delta has the deletion", lambda: any(
+                each["port"]["$"] == 9005 and each["actionType"] == "DELETED"
+                for application in self.agents[0].call("GET", "/eureka/apps/delta", **self.stage.root)["applications"]["application"]
+                for each in application["instance"]))
+            self.add_web(9005)
+        self.expect("all follow its return without seeing its deletion")
 
     def delete_records(self) -> None:
         voter = self.stage.voter
@@ -198,6 +222,7 @@ def check(stage: Stage) -> None:
     scenario.start()
     scenario.check_metadata()
     scenario.follow_deltas()
+    scenario.miss_deletion()
     scenario.delete_records()
     scenario.lose_agent()
     scenario.stop()

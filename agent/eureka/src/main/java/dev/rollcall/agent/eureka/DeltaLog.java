@@ -123,7 +123,9 @@ final class DeltaLog {
                 Key key = new Key(now.application(), listed);
                 Listed earlier = former.remove(key);
                 if (!listed.equals(earlier)) {
-                    note(key, earlier == null ? listed : listed.as(Action.MODIFIED), nowMs);
+                    // A client may have missed the deletion, and Node's does not replace what it has by an addition.
+                    boolean isNew = earlier == null && !changes.containsKey(key);
+                    note(key, isNew ? listed : listed.as(Action.MODIFIED), nowMs);
                     changed = true;
                 }
             }

@@ -180,6 +180,25 @@ class DeltaLogTest {
         assertTrue(agent.update().delta().version() > first.delta().version());
     }
 
+    /** Node's client ignores the addition of an instance that it has, and would keep it drained. */
+    @Test
+    void instanceThatReturnsBetweenTwoPollsIsModified() {
+        Agent agent = new Agent();
+        agent.update();
+        assertEquals(List.of(Listed.Action.ADDED), deltaAfter(agent, Status.PASSING));
+        assertEquals(List.of(Listed.Action.MODIFIED), deltaAfter(agent, Status.DRAINING));
+        assertEquals(List.of(Listed.Action.DELETED), deltaAfter(agent, null));
+        assertEquals(List.of(Listed.Action.MODIFIED), deltaAfter(agent, Status.PASSING));
+    }
+
+    private List<Listed.Action> deltaAfter(Agent agent, @Nullable Status status) {
+        set("web", "a", status);
+        return agent.update().delta().applications().stream()
+                .flatMap(application -> application.instances().stream())
+                .map(Listed::action)
+                .toList();
+    }
+
     @ParameterizedTest
     @CsvSource({"1, false", "100, false", "1, true", "100, true"})
     void clientThatSharesItsAddressNoticesMissedReplacements(int replaced, boolean agentRestarts) {
