@@ -1,12 +1,23 @@
 package dev.rollcall.agent.base;
 
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Locale;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the name that a user meant. */
 public final class Spelling {
+    private static final Pattern PUNCTUATION = Pattern.compile("[^\\p{L}\\p{N}]");
+
+    /** A shorter name is one letter away from too many texts. */
+    private static final int SHORTEST_WORD = 3;
+
+    /** From this length on, a name is still recognized with two wrong letters. */
+    private static final int LONG_WORD = 7;
+
     private Spelling() {}
 
     /** The name that differs least from a misspelt one; null if none is similar. */
@@ -15,6 +26,43 @@ public final class Spelling {
                 .filter(name -> editDistance(misspelt, name) < Math.min(3, Math.min(misspelt.length(), name.length())))
                 .min(Comparator.comparingInt(name -> editDistance(misspelt, name)))
                 .orElse(null);
+    }
+
+    /**
+     * Returns the name of which a text is almost surely a variant; null for none. It is stricter than {@link #nearest}, which only
+     * gives advice, so a request can be refused for it: {@code tags}, {@code tag[]} and {@code tga} are variants of {@code tag},
+     * but {@code nonce} is none of {@code zone}. Case and punctuation do not count.
+     */
+    public static @Nullable String variantOf(String text, Collection<String> names) {
+        String given = letters(text);
+        return names.stream()
+                .filter(name -> isVariant(given, letters(name)))
+                .min(Comparator.comparingInt(name -> Math.abs(given.length() - name.length())))
+                .orElse(null);
+    }
+
+    private static boolean isVariant(String given, String name) {
+        if (name.length() < SHORTEST_WORD) {
+            return given.equals(name) || given.equals(name + "s");
+        }
+        int typos = name.length() < LONG_WORD ? 1 : 2;
+        return given.startsWith(name)
+                || (Math.abs(given.length() - name.length()) <= typos
+                        && (editDistance(given, name) <= typos || isSwap(given, name)));
+    }
+
+    /** Whether two words differ only in the order of two adjacent letters. */
+    private static boolean isSwap(String one, String other) {
+        int at = Arrays.mismatch(one.toCharArray(), other.toCharArray());
+        return at >= 0
+                && at + 1 < Math.min(one.length(), other.length())
+                && one.charAt(at) == other.charAt(at + 1)
+                && one.charAt(at + 1) == other.charAt(at)
+                && one.substring(at + 2).equals(other.substring(at + 2));
+    }
+
+    private static String letters(String text) {
+        return PUNCTUATION.matcher(text).replaceAll("").toLowerCase(Locale.ROOT);
     }
 
     /** Edit distance of two words (Levenshtein). */

@@ -2,11 +2,118 @@ package dev.rollcall.agent.api.http;
 
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.base.Booleans;
+import dev.rollcall.agent.base.Spelling;
+import io.vertx.core.MultiMap;
 import io.vertx.ext.web.RoutingContext;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Reads the parameters of requests. */
-public final class Parameters {
-    private Parameters() {}
+/**
+ * The query parameters that a route takes. A request is obeyed whole or refused: a change may have no other parameter, and a read
+ * none that looks like a condition. Names are in lower case, and match in any case, as Vert.x reads them.
+ *
+ * @param single those that have one value
+ * @param repeatable those that may have several
+ * @param foreign those that select something on other routes, so that a read must not drop them
+ */
+public record Parameters(List<String> single, List<String> repeatable, List<String> foreign) {
+    public static final Parameters NONE = of();
+
+    /** Each of them limits or alters a change, and no route evaluates it. */
+    private static final List<String> CONDITIONS =
+            List.of("If-Match", "If-None-Match", "If-Unmodified-Since", "Content-Range", "X-HTTP-Method-Override");
+
+    private static final int MAX_QUOTED = 64;
+
+    public static Parameters of(String... single) {
+        return new Parameters(List.of(single), List.of(), List.of());
+    }
+
+    /** Adds parameters that have one value. */
+    public Parameters and(String... names) {
+        return new Parameters(both(single, List.of(names)), repeatable, foreign);
+    }
+
+    /** Adds parameters that may have several values. */
+    public Parameters andRepeatable(List<String> names) {
+        return new Parameters(single, both(repeatable, names), foreign);
+    }
+
+    /** Adds names that a read refuses, unless the route takes them. */
+    public Parameters refusing(List<String> names) {
+        return new Parameters(single, repeatable, both(foreign, names));
+    }
+
+    /**
+     * Checks a request that changes something.
+     *
+     * @throws RejectedException if a parameter is unknown or repeated, or a header has a condition
+     */
+    public void checkChange(RoutingContext context) {
+        for (String header : CONDITIONS) {
+            if (context.request().headers().contains(header)) {
+                throw new RejectedException(
+                        400, "the header " + header + " is not supported, so nothing was changed: remove it");
+            }
+        }
+        check(context, true);
+    }
+
+    /**
+     * Checks a request that only reads. A parameter that resembles no condition passes, such as a cache buster.
+     *
+     * @throws RejectedException if a parameter is misspelt, belongs to another route, or has two values
+     */
+    public void checkRead(RoutingContext context) {
+        check(context, false);
+    }
+
+    /** Whether the route takes all parameters of a request. */
+    public boolean takesAll(RoutingContext context) {
+        return context.request().query() == null
+                || context.queryParams().names().stream().allMatch(name -> takes(name.toLowerCase(Locale.ROOT)));
+    }
+
+    private void check(RoutingContext context, boolean change) {
+        if (context.request().query() == null) {
+            return;
+        }
+        MultiMap given = context.queryParams();
+        for (String written : given.names()) {
+            String name = written.toLowerCase(Locale.ROOT);
+            if (single.contains(name)) {
+                List<String> values = given.getAll(name);
+                if (values.size() > 1 && (change || Set.copyOf(values).size() > 1)) {
+                    throw new RejectedException(400, "the parameter " + name + " is repeated: give it once");
+                }
+            } else if (!repeatable.contains(name)) {
+                List<String> known = both(single, repeatable);
+                String meant = Spelling.variantOf(name, known);
+                if (change || meant != null || foreign.contains(name)) {
+                    throw unknown(written, meant, known);
+                }
+            }
+        }
+    }
+
+    private boolean takes(String name) {
+        return single.contains(name) || repeatable.contains(name);
+    }
+
+    private static RejectedException unknown(String name, @Nullable String meant, List<String> known) {
+        String step = meant != null
+                ? "write " + meant
+                : "remove it; this route takes " + (known.isEmpty() ? "none" : String.join(", ", known));
+        String quoted = name.substring(0, Math.min(name.length(), MAX_QUOTED));
+        return new RejectedException(400, "unknown parameter \"" + quoted + "\": " + step);
+    }
+
+    private static List<String> both(List<String> first, List<String> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
+    }
 
     /**
      * Returns a boolean parameter: false if it is absent, and true if it has no value.

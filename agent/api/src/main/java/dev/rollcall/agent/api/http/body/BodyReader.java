@@ -8,6 +8,7 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.ext.web.RoutingContext;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
 
 /**
@@ -29,6 +30,8 @@ public record BodyReader(BodyMemory memory, int maxBytes) {
     /** Bodies up to this size count as part of their connection or call, and never wait behind large ones. */
     private static final int SMALL_BYTES = 1 << 10;
 
+    private static final BodyReader NONE = new BodyReader(new BodyMemory(Long.MAX_VALUE), 16);
+
     /**
      * Reads the body and passes it to a task. Must be called while the request handler runs, before the body arrives. Fails
      * with a {@link RejectedException} if the body is too large or too slow.
@@ -49,6 +52,24 @@ public record BodyReader(BodyMemory memory, int maxBytes) {
         return memory.hold(length, () -> receive(context).compose(task))
                 // Without a task, the body is ignored.
                 .onFailure(cause -> request.resume());
+    }
+
+    /** Handles a change that takes no body: passes it on unless it has one. Some clients send {@code {}} or {@code null} for none. */
+    public static void requireNone(RoutingContext context) {
+        if (NONE.declaredLength(context.request()) == 0) {
+            context.next();
+            return;
+        }
+        NONE.read(context, body -> Future.succeededFuture(new String(body, StandardCharsets.UTF_8)))
+                .onComplete((text, cause) -> {
+                    if (cause == null && text.matches("\\s*(\\{\\s*}|null)?\\s*")) {
+                        context.next();
+                    } else if (cause == null || (cause instanceof RejectedException large && large.status() == 413)) {
+                        context.fail(new RejectedException(400, "this route takes no body: remove it"));
+                    } else {
+                        context.fail(cause);
+                    }
+                });
     }
 
     private Future<byte[]> receive(RoutingContext context) {
