@@ -1,5 +1,6 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -13,8 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs the commands of health checks on threads of their own, a limited number at a time; others wait. Exit code 0
- * passes, 1 is a warning, any other fails. No process of a command survives its end or its timeout.
+ * Runs the commands of health checks on threads of their own, a limited number at a time; others wait. No process of a command survives its end or its timeout.
  */
 final class CommandRunner {
     static final int MAX_RUNNING = 8;
@@ -41,19 +41,19 @@ final class CommandRunner {
      *
      * @param timeoutMs from the start of the process; the time in which a command waits for others does not count
      */
-    Future<CheckResult> run(List<String> args, long timeoutMs) {
-        Future<CheckResult> result = threads.executeBlocking(() -> runBlocking(args, timeoutMs), false);
+    Future<CheckResult> run(CheckAction.Command command, long timeoutMs) {
+        Future<CheckResult> result = threads.executeBlocking(() -> runBlocking(command, timeoutMs), false);
         running.add(result);
         return result.onComplete(ignored -> running.remove(result));
     }
 
-    private CheckResult runBlocking(List<String> args, long timeoutMs) throws InterruptedException {
+    private CheckResult runBlocking(CheckAction.Command command, long timeoutMs) throws InterruptedException {
         if (closed) {
             return new CheckResult(Outcome.INCONCLUSIVE, "the agent stops");
         }
         ProcessTree tree;
         try {
-            tree = ProcessTree.start(args);
+            tree = ProcessTree.start(command.args());
         } catch (IOException e) {
             return notStarted(String.valueOf(e.getMessage()));
         }
@@ -76,7 +76,7 @@ final class CommandRunner {
                     : new CheckResult(Outcome.FAIL, "no exit within " + timeoutMs + " ms, killed\n" + output);
         }
         int code = tree.root().exitValue();
-        Outcome outcome = code == 0 ? Outcome.PASS : code == 1 ? Outcome.WARN : Outcome.FAIL;
+        Outcome outcome = code == 0 ? Outcome.PASS : code == 1 && command.oneIsWarning() ? Outcome.WARN : Outcome.FAIL;
         return new CheckResult(outcome, output.isEmpty() ? "exit code " + code : output.toString());
     }
 

@@ -90,7 +90,7 @@ public class Probes {
                             target, timeoutMs, connection -> GrpcHealthRequest.send(connection, check.service())));
         }
         if (action instanceof CheckAction.Command check) {
-            return () -> commands.run(check.args(), timeoutMs);
+            return () -> commands.run(check, timeoutMs);
         }
         throw new IllegalArgumentException("a " + action.type().text() + " check has no probe");
     }

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.registry.model.CheckAction.Command;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -36,9 +37,10 @@ class CommandRunnerTest {
     @Test
     void exitCodeDecides() {
         assertEquals(new CheckResult(Outcome.PASS, "fine"), run("echo fine"));
-        assertEquals(new CheckResult(Outcome.WARN, "full"), run("echo full >&2; exit 1"));
+        assertEquals(new CheckResult(Outcome.FAIL, "full"), run("echo full >&2; exit 1"));
+        assertEquals(Outcome.WARN, Await.value(commands.run(Command.ofConsul(List.of("false")), LONG_MS)).outcome());
         assertEquals(new CheckResult(Outcome.FAIL, "exit code 3"), run("exit 3"));
-        CheckResult missing = Await.value(commands.run(List.of("/no/such/program"), LONG_MS));
+        CheckResult missing = Await.value(commands.run(new Command(List.of("/no/such/program")), LONG_MS));
         assertEquals(Outcome.FAIL, missing.outcome());
         assertTrue(missing.output().contains("No such file"), missing.output());
     }
@@ -46,14 +48,14 @@ class CommandRunnerTest {
     @Test
     void keepsBeginningOfLongOutputAndClosesInput() {
         CheckResult result = run("cat; head -c 3000000 /dev/zero | tr '\\0' x; exit 1");
-        assertEquals(Outcome.WARN, result.outcome());
+        assertEquals(Outcome.FAIL, result.outcome());
         assertEquals(CheckResult.MAX_OUTPUT, result.output().length());
     }
 
     @Test
     void killsAllProcessesAfterTimeout() throws IOException {
         String forks = "while :; do setsid sh -c 'sleep 600; : " + id + "' & sleep 0.01; done";
-        CheckResult result = Await.value(commands.run(List.of("sh", "-c", forks), 500));
+        CheckResult result = Await.value(commands.run(new Command(List.of("sh", "-c", forks)), 500));
         assertEquals("no exit within 500 ms, killed", result.summary());
         assertEquals(List.of(), survivors());
     }
@@ -62,7 +64,7 @@ class CommandRunnerTest {
     @Test
     void killsProcessesThatReplaceThemselves() throws IOException {
         String script = "f() { sleep 0.01; (f " + id + " &) ; }; f; sleep 600";
-        Await.value(commands.run(List.of("sh", "-c", script), 500));
+        Await.value(commands.run(new Command(List.of("sh", "-c", script)), 500));
         assertEquals(List.of(), survivors());
     }
 
@@ -86,7 +88,7 @@ class CommandRunnerTest {
 
     @Test
     void closeKillsRunningCommands() throws IOException {
-        Future<CheckResult> running = commands.run(List.of("sh", "-c", "sleep 600; : " + id), LONG_MS);
+        Future<CheckResult> running = commands.run(new Command(List.of("sh", "-c", "sleep 600; : " + id)), LONG_MS);
         Await.until("started", () -> !survivors().isEmpty());
         Await.value(commands.close());
         assertEquals(Outcome.INCONCLUSIVE, Await.value(running).outcome());
@@ -94,7 +96,7 @@ class CommandRunnerTest {
     }
 
     private CheckResult run(String script) {
-        return Await.value(commands.run(List.of("sh", "-c", script), LONG_MS));
+        return Await.value(commands.run(new Command(List.of("sh", "-c", script)), LONG_MS));
     }
 
     /** Returns the command lines of this test's processes. */

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.model;
 
+import org.apiguardian.api.API;
 import static dev.rollcall.registry.model.Validation.check;
 import static dev.rollcall.registry.model.Validation.checkCount;
 import static dev.rollcall.registry.model.Validation.checkLength;
@@ -231,11 +232,13 @@ public sealed interface CheckAction {
     }
 
     /**
-     * A command on the agent's host, started without a shell. Exit code 0 passes, 1 is a warning, any other fails.
+     * A command on the agent's host, started without a shell. Exit code 0 passes, and any other fails.
      *
      * @param args program and arguments
+     * @param oneIsWarning whether exit code 1 is a warning instead, which keeps the traffic
      */
-    record Command(List<String> args) implements CheckAction {
+    record Command(List<String> args, boolean oneIsWarning) implements CheckAction {
+        private static final Pattern CONTAINER_CLIENT = Pattern.compile("(.*/)?(docker|podman|nerdctl)(-compose)?");
         private static final int MAX_ARGS = 64;
         private static final int MAX_TEXT = 8_192;
 
@@ -247,6 +250,23 @@ public sealed interface CheckAction {
                         + " arguments and " + MAX_TEXT + " characters, or a script file");
             }
             check(!String.join("", args).contains("\0"), "the command of a check contains a NUL character");
+        }
+
+        public Command(List<String> args) {
+            this(args, false);
+        }
+
+        /**
+         * Creates a command with the meaning that it has in Consul, where exit code 1 is a warning. The exception is {@code docker
+         * exec}, also behind {@code sudo} or in a script, because it exits with 1 if its container has stopped.
+         */
+        @API(status = API.Status.INTERNAL)
+        public static Command ofConsul(List<String> args) {
+            boolean entersContainer = new Command(args).args().stream()
+                    .flatMap(Pattern.compile("[\\s;&|()`'\"]+")::splitAsStream)
+                    .dropWhile(CONTAINER_CLIENT.asMatchPredicate().negate())
+                    .anyMatch("exec"::equals);
+            return new Command(args, !entersContainer);
         }
 
         @Override

@@ -16,6 +16,8 @@ public final class DefinitionJson {
     /** Agents of 0.2.0 know {@link CheckAction.Fixed} as this TTL of an external service. */
     public static final CheckAction STORED_FIXED_STATUS = new CheckAction.Ttl(Duration.ofDays(3_650));
 
+    private static final String ONE_IS_WARNING = "oneIsWarning";
+
     private DefinitionJson() {}
 
     public static JsonObject encode(ServiceDefinition service) {
@@ -43,6 +45,7 @@ public final class DefinitionJson {
     /** @throws InvalidServiceException if a field is missing or invalid */
     public static ServiceDefinition decode(JsonObject encoded) {
         JsonReader json = new JsonReader(encoded).require("port", "checks", "portCheck");
+        boolean mayBeOfConsul = !json.text("consul").isEmpty();
         return new ServiceDefinition(
                 json.text("name"),
                 json.textOrNull("id"),
@@ -54,7 +57,7 @@ public final class DefinitionJson {
                 json.textMap("meta"),
                 json.number("ttl"),
                 Stream.of("checks", "tagChecks")
-                        .flatMap(list -> json.objects(list, DefinitionJson::decodeCheck).stream())
+                        .flatMap(list -> json.objects(list, check -> decodeCheck(check, mayBeOfConsul)).stream())
                         .toList(),
                 json.flag("portCheck"),
                 AttributesJson.withConsul(AttributesJson.read(encoded), json.text("consul")));
@@ -78,6 +81,11 @@ public final class DefinitionJson {
     }
 
     public static CheckDefinition decodeCheck(JsonObject encoded) {
+        return decodeCheck(encoded, true);
+    }
+
+    /** @param serviceMayBeOfConsul false if the service of the check lacks what Consul's API always sets */
+    private static CheckDefinition decodeCheck(JsonObject encoded, boolean serviceMayBeOfConsul) {
         JsonReader json = new JsonReader(encoded);
         CheckDefinition check = CheckDefinition.of(decodeAction(json))
                 .id(json.text("id"))
@@ -94,7 +102,24 @@ public final class DefinitionJson {
                 .deregisterAfter(
                         json.has("deregisterAfterMs") ? Duration.ofMillis(json.longNumber("deregisterAfterMs")) : null)
                 .build();
+        if (check.action() instanceof CheckAction.Command command
+                && !json.child("command").has(ONE_IS_WARNING)
+                && isOfConsul(check, serviceMayBeOfConsul)) {
+            return check.toBuilder().action(CheckAction.Command.ofConsul(command.args())).build();
+        }
         return json.child("ttl").has("heartbeat") ? check : check.withHeartbeatByName();
+    }
+
+    /**
+     * Stored form: up to 0.5.0, a command check does not say what exit code 1 means, so its origin decides. Consul's API always sets
+     * a name, a number of failures and an initial status, and has no tags. A check that it adds to another service has its own id.
+     */
+    private static boolean isOfConsul(CheckDefinition check, boolean serviceMayBeOfConsul) {
+        return !check.name().isEmpty()
+                && !check.refusedIsCritical()
+                && check.initialStatus() != Status.STARTING
+                && !check.setsTag()
+                && (serviceMayBeOfConsul || !check.id().startsWith("service:"));
     }
 
     private static JsonObject encode(CheckAction action) {
@@ -113,7 +138,7 @@ public final class DefinitionJson {
         } else if (action instanceof CheckAction.Grpc grpc) {
             json.put("address", grpc.address().toString()).put("service", grpc.service());
         } else if (action instanceof CheckAction.Command command) {
-            json.put("args", new JsonArray(command.args()));
+            json.put("args", new JsonArray(command.args())).put(ONE_IS_WARNING, command.oneIsWarning());
         } else if (action instanceof CheckAction.Ttl reports) {
             json.put("ms", reports.ttl().toMillis()).put("heartbeat", reports.heartbeat());
         } else if (action instanceof CheckAction.Fixed) {
@@ -150,7 +175,7 @@ public final class DefinitionJson {
             }
             case TCP -> new CheckAction.Tcp(HostPort.parse(json.text("address")), tls(json));
             case GRPC -> new CheckAction.Grpc(HostPort.parse(json.text("address")), json.text("service"), tls(json));
-            case COMMAND -> new CheckAction.Command(json.texts("args"));
+            case COMMAND -> new CheckAction.Command(json.texts("args"), json.flag(ONE_IS_WARNING));
             case TTL -> new CheckAction.Ttl(Duration.ofMillis(json.longNumber("ms")), json.flag("heartbeat"));
         };
     }

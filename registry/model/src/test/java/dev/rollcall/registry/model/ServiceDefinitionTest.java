@@ -1,5 +1,8 @@
 package dev.rollcall.registry.model;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import io.vertx.core.json.JsonObject;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -28,6 +31,41 @@ class ServiceDefinitionTest {
         assertEquals(Duration.ofSeconds(1), check.timeout());
         assertEquals(2, check.rise());
         assertEquals(3, check.fall());
+    }
+
+    @Test
+    void consulsWarningDoesNotApplyToACommandInAContainer() {
+        for (String line : List.of(
+                "docker~exec~db~true",
+                "/usr/bin/docker~container~exec~db~true",
+                "sudo~podman~exec~db~true",
+                "sh~-c~cd /srv&&docker compose exec db true")) {
+            assertFalse(CheckAction.Command.ofConsul(List.of(line.split("~", -1))).oneIsWarning(), line);
+        }
+        for (String line : List.of("check_disk", "sh~-c~exec check_docker", "docker~info")) {
+            assertTrue(CheckAction.Command.ofConsul(List.of(line.split("~", -1))).oneIsWarning(), line);
+        }
+    }
+
+    @Test
+    void aSavedCommandKeepsTheMeaningOfItsOrigin() {
+        CheckDefinition own = CheckDefinition.of(new CheckAction.Command(List.of("check_disk"))).build();
+        CheckDefinition.Builder likeConsul = own.toBuilder().name("disk").rise(1).fall(1).initialStatus(Status.CRITICAL);
+        CheckDefinition strict = likeConsul.build();
+        CheckDefinition ofConsul = likeConsul.action(CheckAction.Command.ofConsul(List.of("check_disk"))).build();
+        CheckDefinition inDocker = likeConsul.action(CheckAction.Command.ofConsul(List.of("docker", "exec", "c", "true"))).build();
+        for (CheckDefinition check : List.of(own, strict, ofConsul, inDocker)) {
+            assertEquals(check, DefinitionJson.decodeCheck(DefinitionJson.encode(check)));
+        }
+        for (CheckDefinition check : List.of(own, ofConsul, inDocker)) {
+            JsonObject withoutField = DefinitionJson.encode(check);
+            withoutField.getJsonObject("command").remove("oneIsWarning");
+            assertEquals(check, DefinitionJson.decodeCheck(withoutField));
+        }
+        ServiceDefinition service = ServiceDefinition.named("db").id("a").port(1).check(strict).build().withCheckIds();
+        JsonObject saved = DefinitionJson.encode(service);
+        saved.getJsonArray("checks").getJsonObject(0).getJsonObject("command").remove("oneIsWarning");
+        assertEquals(service, DefinitionJson.decode(saved));
     }
 
     @Test

@@ -462,8 +462,7 @@ public enum Flag {
             "URL",
             "TCP on the port",
             "Health check: http://.., https://.., tcp://host:port, tls://host:port, grpc://host:port/service,"
-                    + " grpcs://.., 'exec:PROGRAM ARGS', or ttl:30s if the service reports its status. Exit code 1 of"
-                    + " a program is only a warning; 2 or more fails.",
+                    + " grpcs://.., 'exec:PROGRAM ARGS', or ttl:30s if the service reports its status.",
             Trait.APP,
             Trait.REPEATED),
     CHECK_TAG(

@@ -213,21 +213,4 @@ class TypedFlagsTest {
         String warnings = config.log().warnings().toString();
         assertTrue(warnings.contains(warning == null ? "[]" : warning), warnings);
     }
-
-    /** Exit code 1 is a warning, which gets traffic. */
-    @Test
-    void commandInTheManualCanFail() throws Exception {
-        String page = Files.readString(Path.of("../../docs/reference/health-checks.md"));
-        Matcher example = Pattern.compile("--check \"(exec:.*?)\"").matcher(page);
-        assertTrue(example.find());
-        AgentConfig config = load("--service a --service-port 1", Map.of("ROLLCALL_APP_CHECK", example.group(1)));
-        CheckAction action =
-                config.discovery().services().get(0).checks().get(0).action();
-
-        assertEquals(
-                2,
-                new ProcessBuilder(((CheckAction.Command) action).args())
-                        .start()
-                        .waitFor());
-    }
 }
