@@ -160,6 +160,9 @@ public final class Registration implements AutoCloseable {
                 return at(agent, own.map(instance::withAddress).orElse(instance));
             } catch (IOException e) {
                 reason = agent + ": " + HttpAgent.reason(e);
+            } catch (OwnAddress.UnknownAddressException e) {
+                throw new RegistrationException(
+                        "cannot register " + instance + " at agent " + agent + ": " + e.getMessage(), 0, true);
             }
         }
         throw new RegistrationException("cannot register " + instance + " at agent " + reason, 0, false);

@@ -18,7 +18,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Registers the process of {@code rollcall run} with the agent of this host. An additional TTL check ends
+ * Registers the process of {@code rollcall run} with a running agent. An additional TTL check ends
  * the registration if this command is killed.
  */
 final class LocalRegistration implements Registration, AgentRegistration.Transport {

@@ -1,15 +1,19 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.base.net.HostName;
 import dev.rollcall.agent.cli.help.Suggestions;
 import dev.rollcall.agent.cli.run.OwnAgent;
 import dev.rollcall.agent.cli.run.Registration;
 import dev.rollcall.agent.cli.run.Supervisor;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -96,8 +100,16 @@ final class RunCommand extends LastingCommand {
         for (String option : OF_OWN_AGENT) {
             refuseIf(parsed.hasMatchedOption(option), option + " needs --join");
         }
-        refuseIf(endpoints().size() != 1, "run needs exactly one agent, that of this host: set --endpoints");
-        return new LocalRegistration(this, parse("", service::validate));
+        refuseIf(endpoints().size() != 1, "run needs exactly one agent: set --endpoints");
+        InetAddress agent = new InetSocketAddress(endpoints().get(0).host(), 0).getAddress();
+        Optional<String> own = Optional.ofNullable(agent)
+                .map(InetAddress::getHostAddress)
+                .filter(HostAddress::isUnassigned)
+                .flatMap(HostAddress::localAddressFor);
+        return new LocalRegistration(this, parse("", () -> {
+            own.ifPresent(service::forRemoteAgent);
+            return service.validate();
+        }));
     }
 
     private Registration own(ParseResult parsed, String members, List<String> agentFlags) {

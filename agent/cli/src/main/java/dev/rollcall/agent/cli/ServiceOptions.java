@@ -36,7 +36,7 @@ final class ServiceOptions {
     @Option(names = "--service-id", paramLabel = "ID", description = "ID of the instance (default: from name and port)")
     private @Nullable String id;
 
-    @Option(names = "--service-address", paramLabel = "HOST", description = "address (default: that of the agent)")
+    @Option(names = "--service-address", paramLabel = "HOST", description = "address (default: that of this host)")
     private @Nullable String address;
 
     @Option(names = "--service-wan-address", paramLabel = "HOST[:PORT]", description = "address for other sites")
@@ -100,6 +100,18 @@ final class ServiceOptions {
             paramLabel = "TIME",
             description = "time between the drain and the signal to the process (default: 3s)")
     private Duration drainDelay = Duration.ofSeconds(3);
+
+    /**
+     * Prepares the options for an agent on another host, which other hosts may use too.
+     *
+     * @param own the address from which this host reaches that agent
+     */
+    void forRemoteAgent(String own) {
+        require(
+                checks.stream().noneMatch(check -> check.startsWith("exec:")),
+                "an exec: check would run on the host of the agent: use --join, which starts an agent on this host");
+        address = address == null ? own : address;
+    }
 
     /** Returns an ID that is unique on this host. */
     String id() {

@@ -37,11 +37,13 @@ public final class OwnAddress {
     private OwnAddress() {}
 
     /**
-     * Returns the address from which this host reaches the agent; empty if that of the agent's host leads to the port.
+     * Returns the address from which this host reaches the agent, or that of the agent's host if it leads to the port. Returns
+     * nothing if the agent runs on this host.
      *
      * @throws IOException if the name of the agent does not resolve, or there is no route to it
+     * @throws UnknownAddressException if only the agent's host has the port open, and it does not lead to this process
      */
-    public static Optional<String> find(HttpAgent agent, int port) throws IOException {
+    public static Optional<String> find(HttpAgent agent, int port) throws IOException, UnknownAddressException {
         InetAddress host = InetAddress.getByName(agent.address().host());
         if (isLocal(host)) {
             return Optional.empty();
@@ -51,12 +53,31 @@ public final class OwnAddress {
             route.connect(new InetSocketAddress(host, agent.address().port()));
             own = route.getLocalAddress();
         }
-        if (!accepts(own, port) || leadsHere(host, port)) {
-            return Optional.empty();
+        InetAddress advertised =
+                advertised(agent).filter(one -> !one.isLoopbackAddress()).orElse(host);
+        boolean listens = accepts(own, port);
+        if (!listens && accepts(host, port)) {
+            throw new UnknownAddressException(
+                    "port " + port + " is open on the agent's host, but not on this one: if it is"
+                            + " published for this process, set the address " + textOf(advertised));
         }
-        InetAddress advertised = advertised(agent).orElse(host);
-        boolean published = !advertised.equals(host) && !isLocal(advertised) && leadsHere(advertised, port);
-        return published ? Optional.empty() : Optional.of(own.getHostAddress().replaceFirst("%.*", ""));
+        boolean published = listens
+                && (leadsHere(host, port)
+                        || (!advertised.equals(host) && !isLocal(advertised) && leadsHere(advertised, port)));
+        return Optional.of(textOf(published ? advertised : own));
+    }
+
+    /** Neither the address of this host nor that of the agent's host is known to be right. */
+    public static final class UnknownAddressException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        private UnknownAddressException(String message) {
+            super(message);
+        }
+    }
+
+    private static String textOf(InetAddress address) {
+        return address.getHostAddress().replaceFirst("%.*", "");
     }
 
     private static boolean isLocal(InetAddress host) throws IOException {

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.check;
 
-import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.model.CheckAction;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;

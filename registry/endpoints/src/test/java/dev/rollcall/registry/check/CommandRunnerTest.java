@@ -1,11 +1,11 @@
 package dev.rollcall.registry.check;
 
-import dev.rollcall.registry.model.CheckAction.Command;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.model.CheckAction.Command;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -38,7 +38,10 @@ class CommandRunnerTest {
     void exitCodeDecides() {
         assertEquals(new CheckResult(Outcome.PASS, "fine"), run("echo fine"));
         assertEquals(new CheckResult(Outcome.FAIL, "full"), run("echo full >&2; exit 1"));
-        assertEquals(Outcome.WARN, Await.value(commands.run(Command.ofConsul(List.of("false")), LONG_MS)).outcome());
+        assertEquals(
+                Outcome.WARN,
+                Await.value(commands.run(Command.ofConsul(List.of("false")), LONG_MS))
+                        .outcome());
         assertEquals(new CheckResult(Outcome.FAIL, "exit code 3"), run("exit 3"));
         CheckResult missing = Await.value(commands.run(new Command(List.of("/no/such/program")), LONG_MS));
         assertEquals(Outcome.FAIL, missing.outcome());

@@ -1,6 +1,5 @@
 package dev.rollcall.registry.model;
 
-import org.apiguardian.api.API;
 import static dev.rollcall.registry.model.Validation.check;
 import static dev.rollcall.registry.model.Validation.checkCount;
 import static dev.rollcall.registry.model.Validation.checkLength;
@@ -14,6 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +43,12 @@ public sealed interface CheckAction {
     /** Returns {@link #target} for records, status displays and log lines: without the parameters of a URL. */
     default String publicTarget() {
         return target();
+    }
+
+    /** Returns the host that the check connects to; null if it opens no connection. */
+    @API(status = API.Status.INTERNAL)
+    default @Nullable String host() {
+        return null;
     }
 
     /** How the server's certificate is verified; null if the check does not use TLS. */
@@ -119,6 +125,11 @@ public sealed interface CheckAction {
             return withoutSecrets(url);
         }
 
+        @Override
+        public String host() {
+            return Authority.parse(URL.matcher(url).replaceFirst("$3")).host();
+        }
+
         private static String withoutCredentials(String url) {
             return url.indexOf('@') < 0 ? url : url.replaceFirst("^(https?://)[^/?#]*@", "$1");
         }
@@ -186,6 +197,11 @@ public sealed interface CheckAction {
         }
 
         @Override
+        public String host() {
+            return address.host();
+        }
+
+        @Override
         public String target() {
             return address.toString();
         }
@@ -215,6 +231,11 @@ public sealed interface CheckAction {
         @Override
         public Type type() {
             return Type.GRPC;
+        }
+
+        @Override
+        public String host() {
+            return address.host();
         }
 
         @Override
@@ -262,10 +283,11 @@ public sealed interface CheckAction {
          */
         @API(status = API.Status.INTERNAL)
         public static Command ofConsul(List<String> args) {
-            boolean entersContainer = new Command(args).args().stream()
-                    .flatMap(Pattern.compile("[\\s;&|()`'\"]+")::splitAsStream)
-                    .dropWhile(CONTAINER_CLIENT.asMatchPredicate().negate())
-                    .anyMatch("exec"::equals);
+            boolean entersContainer = new Command(args)
+                    .args().stream()
+                            .flatMap(Pattern.compile("[\\s;&|()`'\"]+")::splitAsStream)
+                            .dropWhile(CONTAINER_CLIENT.asMatchPredicate().negate())
+                            .anyMatch("exec"::equals);
             return new Command(args, !entersContainer);
         }
 

@@ -105,7 +105,9 @@ public final class DefinitionJson {
         if (check.action() instanceof CheckAction.Command command
                 && !json.child("command").has(ONE_IS_WARNING)
                 && isOfConsul(check, serviceMayBeOfConsul)) {
-            return check.toBuilder().action(CheckAction.Command.ofConsul(command.args())).build();
+            return check.toBuilder()
+                    .action(CheckAction.Command.ofConsul(command.args()))
+                    .build();
         }
         return json.child("ttl").has("heartbeat") ? check : check.withHeartbeatByName();
     }

@@ -1,11 +1,11 @@
 package dev.rollcall.registry.model;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import io.vertx.core.json.JsonObject;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -40,20 +40,28 @@ class ServiceDefinitionTest {
                 "/usr/bin/docker~container~exec~db~true",
                 "sudo~podman~exec~db~true",
                 "sh~-c~cd /srv&&docker compose exec db true")) {
-            assertFalse(CheckAction.Command.ofConsul(List.of(line.split("~", -1))).oneIsWarning(), line);
+            assertFalse(
+                    CheckAction.Command.ofConsul(List.of(line.split("~", -1))).oneIsWarning(), line);
         }
         for (String line : List.of("check_disk", "sh~-c~exec check_docker", "docker~info")) {
-            assertTrue(CheckAction.Command.ofConsul(List.of(line.split("~", -1))).oneIsWarning(), line);
+            assertTrue(
+                    CheckAction.Command.ofConsul(List.of(line.split("~", -1))).oneIsWarning(), line);
         }
     }
 
     @Test
     void aSavedCommandKeepsTheMeaningOfItsOrigin() {
-        CheckDefinition own = CheckDefinition.of(new CheckAction.Command(List.of("check_disk"))).build();
-        CheckDefinition.Builder likeConsul = own.toBuilder().name("disk").rise(1).fall(1).initialStatus(Status.CRITICAL);
+        CheckDefinition own = CheckDefinition.of(new CheckAction.Command(List.of("check_disk")))
+                .build();
+        CheckDefinition.Builder likeConsul =
+                own.toBuilder().name("disk").rise(1).fall(1).initialStatus(Status.CRITICAL);
         CheckDefinition strict = likeConsul.build();
-        CheckDefinition ofConsul = likeConsul.action(CheckAction.Command.ofConsul(List.of("check_disk"))).build();
-        CheckDefinition inDocker = likeConsul.action(CheckAction.Command.ofConsul(List.of("docker", "exec", "c", "true"))).build();
+        CheckDefinition ofConsul = likeConsul
+                .action(CheckAction.Command.ofConsul(List.of("check_disk")))
+                .build();
+        CheckDefinition inDocker = likeConsul
+                .action(CheckAction.Command.ofConsul(List.of("docker", "exec", "c", "true")))
+                .build();
         for (CheckDefinition check : List.of(own, strict, ofConsul, inDocker)) {
             assertEquals(check, DefinitionJson.decodeCheck(DefinitionJson.encode(check)));
         }
@@ -62,7 +70,12 @@ class ServiceDefinitionTest {
             withoutField.getJsonObject("command").remove("oneIsWarning");
             assertEquals(check, DefinitionJson.decodeCheck(withoutField));
         }
-        ServiceDefinition service = ServiceDefinition.named("db").id("a").port(1).check(strict).build().withCheckIds();
+        ServiceDefinition service = ServiceDefinition.named("db")
+                .id("a")
+                .port(1)
+                .check(strict)
+                .build()
+                .withCheckIds();
         JsonObject saved = DefinitionJson.encode(service);
         saved.getJsonArray("checks").getJsonObject(0).getJsonObject("command").remove("oneIsWarning");
         assertEquals(service, DefinitionJson.decode(saved));

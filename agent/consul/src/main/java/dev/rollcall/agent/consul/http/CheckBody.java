@@ -122,7 +122,8 @@ public final class CheckBody {
         List<String> args = body.isSet("ScriptArgs") ? body.texts("ScriptArgs") : body.texts("Args");
         if (!args.isEmpty()) {
             Stream<String> docker = container.isEmpty() ? Stream.empty() : Stream.of("docker", "exec", container);
-            return CheckAction.Command.ofConsul(Stream.concat(docker, args.stream()).toList());
+            return CheckAction.Command.ofConsul(
+                    Stream.concat(docker, args.stream()).toList());
         }
         Duration ttl = body.duration("TTL");
         if (ttl.isZero()) {

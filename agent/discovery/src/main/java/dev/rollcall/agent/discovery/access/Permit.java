@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** What the caller of a request may change. Each check fails with a {@link RejectedException}. */
 public final class Permit {
@@ -28,6 +29,7 @@ public final class Permit {
     private final Gate gate;
     private final Gate.Request request;
     private final Rights rights;
+    private @Nullable ApiRequest http;
 
     Permit(Gate gate, Gate.Request request, Rights rights) {
         this.gate = gate;
@@ -37,7 +39,14 @@ public final class Permit {
 
     /** Returns the permit of a request that has passed {@link Gate#identifyWriter}. */
     public static Permit of(ApiRequest http) {
-        return Objects.requireNonNull(http.attached(Permit.class), "the route does not identify its caller");
+        Permit permit = Objects.requireNonNull(http.attached(Permit.class), "the route does not identify its caller");
+        permit.http = http;
+        return permit;
+    }
+
+    /** Returns the request of the caller. */
+    public ApiRequest http() {
+        return Objects.requireNonNull(http);
     }
 
     /** Returns the name for records and history; empty for the user of this agent. */

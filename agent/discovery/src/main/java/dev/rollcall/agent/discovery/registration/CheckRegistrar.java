@@ -31,6 +31,7 @@ public final class CheckRegistrar {
 
     /** Adds or replaces a check of the instance with a registered id, or of the node if that is empty. */
     public Future<?> add(Permit permit, String instance, CheckDefinition check) {
+        CallerHost.of(permit).requireMayRun(List.of(check));
         return instance.isEmpty()
                 ? changeNode(permit, node -> node.addCheck(check))
                 : table.change(

@@ -118,15 +118,17 @@ public final class Registrar {
     }
 
     /**
-     * Registers an instance of this agent, or changes it in place.
+     * Registers an instance of this agent, or changes it in place. See {@link CallerHost} for one without an address.
      *
      * @param keepChecks see {@link LocalServices#register} and {@link #merged}
      * @return empty if another request has deregistered the instance meanwhile
      */
     public Future<Optional<Instance>> register(
             Permit permit, ServiceDefinition given, IdScope scope, boolean keepChecks) {
+        CallerHost caller = CallerHost.of(permit);
         Function<List<LocalService>, Future<Optional<Instance>>> register = same -> {
-            var definition = withDefaults(withId(keepChecks ? merged(given, same) : given, scope, same), zone);
+            ServiceDefinition placed = caller.place(given);
+            var definition = withDefaults(withId(keepChecks ? merged(placed, same) : placed, scope, same), zone);
             List<LocalService> replaced = replacedBy(definition, same);
             List<String> affected = replaced.stream().map(LocalViews::name).toList();
             return permit.requireAffected(affected)

@@ -133,22 +133,27 @@ class MisreadInputIT {
     }
 
     @Test
-    void aRegistrationFromAnotherHostWithoutAnAddressGetsAWarning() throws IOException {
-        assertContains("came from " + Callers.REMOTE + ": set 'address'", registerFrom(Callers.REMOTE, "{'port':1}"));
-        assertFalse(
-                registerFrom(Callers.REMOTE, "{'port':1,'address':'127.0.0.9'}").contains("warnings"));
-        assertFalse(registerFrom("127.0.0.1", "{'port':1}").contains("warnings"));
+    void aRegistrationFromAnotherHostWithoutAnAddressGetsThatOfItsCaller() throws IOException {
+        String own = "/v1/services/away/instances/a";
+        String consul = "/v1/agent/service/register";
+        String proxy = "X-Forwarded-For: 10.0.0.7\r\n";
+        assertContains("\"address\":\"" + Callers.REMOTE + "\"", putFrom(Callers.REMOTE, own, "", "{'port':1}"));
+        assertFalse(send(east, "GET /v1/services/away?all=true").contains("addressInherited"));
+        assertContains("200 OK", putFrom(Callers.REMOTE, consul, "", "{'Name':'far','Port':1}"));
+        assertContains(Callers.REMOTE + "\",\"port\"", send(east, "GET /v1/services/far"));
+        assertContains("addressInherited", putFrom("127.0.0.1", own, "", "{'port':1}"));
+        assertContains("400 Bad Request", putFrom("127.0.0.1", own, proxy, "{'port':1}"));
+        assertContains("400 Bad Request", putFrom("127.0.0.1", consul, proxy, "{'Name':'far','Port':1}"));
+        assertContains("200 OK", putFrom("127.0.0.1", own, proxy, "{'port':1,'address':'127.0.0.9'}"));
     }
 
-    private static String registerFrom(String host, String body) throws IOException {
+    private static String putFrom(String host, String path, String headers, String body) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", east.clientPort(), InetAddress.getAllByName(host)[0], 0)) {
-            String head =
-                    "PUT /v1/services/away/instances/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: ";
+            String head = "PUT " + path + " HTTP/1.1\r\n" + headers
+                    + "Host: localhost\r\nConnection: close\r\nContent-Length: ";
             socket.getOutputStream()
                     .write((head + body.length() + "\r\n\r\n" + body.replace('\'', '"')).getBytes(UTF_8));
-            String response = new String(socket.getInputStream().readAllBytes(), UTF_8);
-            assertContains("200 OK", response);
-            return response;
+            return new String(socket.getInputStream().readAllBytes(), UTF_8);
         }
     }
 

@@ -538,8 +538,8 @@ public enum Flag {
             Section.SERVICE,
             "",
             "false",
-            "Accept command checks from services that register themselves. Every client that reaches the client port"
-                    + " can then run programs on this host.",
+            "Accept command checks from services that register themselves. Every caller on this host, and every"
+                    + " user that may register a service, can then run programs as the agent's user.",
             Trait.OURS,
             Trait.SWITCH),
     DRAIN_DELAY(
