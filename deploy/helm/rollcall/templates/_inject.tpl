@@ -46,7 +46,7 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
 {{- $_ := set . "given" $given }}
 {{- end }}
 
-{{/* Sets "containers", their "probes", the "port" to register (0 for none), and "namedPorts". */}}
+{{/* Sets "containers", their "probes", those "reporting" an exec probe, the "port" to register (0 for none), and "namedPorts". */}}
 {{- define "rollcall.inject.ports" }}
 {{- $containers := list }}
 {{- $tcp := list }}
@@ -94,22 +94,27 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
   {{- end }}
 {{- end }}
 {{- if and $port (gt (len $named) 32) }}{{ fail .sidecar.problems.manyPorts }}{{ end }}
-{{- if not (or $isTcp $probes .given.check) }}{{ fail .sidecar.problems.noCheck }}{{ end }}
-{{- range $name, $value := dict "containers" $containers "probes" $probes "port" $port "isTcp" $isTcp "namedPorts" $named }}
+{{- $reporting := list }}
+{{- range $containers }}
+  {{- if and $port (not $.given.check) (.readinessProbe).exec }}{{ $reporting = append $reporting . }}{{ end }}
+{{- end }}
+{{- if not (or $isTcp $probes $reporting .given.check) }}{{ fail .sidecar.problems.noCheck }}{{ end }}
+{{- range $name, $value := dict "containers" $containers "probes" $probes "reporting" $reporting "port" $port "isTcp" $isTcp "namedPorts" $named }}
   {{- $_ := set $ $name $value }}
 {{- end }}
 {{- end }}
 
-{{/* Sets "args", and a "note" if a probe is left out. */}}
+{{/* Sets "args". */}}
 {{- define "rollcall.inject.checks" }}
 {{- $checks := list }}
 {{- $options := list }}
 {{- if .given.check }}
   {{- $checks = list (regexReplaceAll "^([a-z]+)://:" (replace "$" "$$" .given.check) "${1}://[$$(POD_IP)]:") }}
-{{- else if and .port .probes }}
+{{- else if and .port (or .probes .reporting) }}
   {{- $http := dict }}
   {{- range reverse .probes }}{{ $http = .probe.httpGet | default $http }}{{ end }}
-  {{- $covered := eq (len .containers) 1 }}
+  {{- $covered := and (eq (len .containers) 1) (not .reporting) }}
+  {{- $timings := list }}
   {{- $timeout := 1 }}
   {{- range .probes }}
     {{- if or (not .probe.httpGet) (deepEqual (.action.httpHeaders | default list) ($http.httpHeaders | default list)) }}
@@ -125,12 +130,20 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
       {{- $checks = append $checks $url }}
       {{- $covered = or $covered (has $.port .covers) }}
       {{- $timeout = max $timeout .probe.timeoutSeconds }}
+      {{- $timings = append $timings .probe }}
     {{- else }}
-      {{- $_ := set $ "note" $.sidecar.headersNote }}
+      {{- fail $.sidecar.problems.headers }}
     {{- end }}
   {{- end }}
+  {{- range .reporting }}
+    {{- $probe := .readinessProbe }}
+    {{- $age := add ($probe.periodSeconds | default 10) (mul 2 ($probe.timeoutSeconds | default 1)) $.sidecar.execProbe.slack }}
+    {{- $checks = append $checks (printf "%s /probes/%s %d" $.sidecar.execProbe.check .name $age) }}
+    {{- $timeout = max $timeout $probe.timeoutSeconds $.sidecar.execProbe.slack }}
+    {{- $timings = append $timings $probe }}
+  {{- end }}
   {{- if and .isTcp (not $covered) }}{{ $checks = append $checks (printf "tcp://[$(POD_IP)]:%d" .port) }}{{ end }}
-  {{- $timing := (first .probes).probe }}
+  {{- $timing := first $timings }}
   {{- $options = list
         (printf "--check-interval=%ds" (min 86400 ($timing.periodSeconds | default 10)))
         (printf "--check-timeout=%ds" (min 3600 $timeout))
@@ -143,9 +156,6 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
   {{- range $http.httpHeaders }}
     {{- $options = append $options (printf "--check-header=%s: %s" .name (get . "value") | replace "$" "$$") }}
   {{- end }}
-{{- end }}
-{{- range .containers }}
-  {{- if and $.port (not $.given.check) (.readinessProbe).exec }}{{ $_ := set $ "note" $.sidecar.execNote }}{{ end }}
 {{- end }}
 {{- $args := list "agent" }}
 {{- range $checks }}{{ $args = append $args (print "--check=" .) }}{{ end }}
@@ -183,7 +193,7 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
 {{- $_ := set . "portNames" $names }}
 {{- end }}
 
-{{/* Sets "user", "certificates" and their "volumes". */}}
+{{/* Sets "user", "certificates", and the "volumes" of the agent. */}}
 {{- define "rollcall.inject.credentials" }}
 {{- $user := get .given "user" }}
 {{- range .sidecar.users }}
@@ -200,6 +210,7 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
   {{- $secret := $.given.secret | default (print $.sidecar.secretPrefix .) }}
   {{- $volumes = append $volumes (dict "name" "rollcall-password" "secret" (dict "secretName" $secret)) }}
 {{- end }}
+{{- if .reporting }}{{ $volumes = append $volumes .sidecar.execProbe.volume }}{{ end }}
 {{- $_ := merge . (dict "user" $user "certificates" $certificates "volumes" $volumes) }}
 {{- end }}
 
@@ -252,7 +263,6 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
 {{- if .port }}
   {{- $_ := merge $settings (dict "ROLLCALL_APP_NAME" .service "ROLLCALL_APP_ADDRESS" "$(POD_IP)" "ROLLCALL_APP_PORT" (prepend .namedPorts .port | join ",")) }}
 {{- end }}
-{{- with .note }}{{ $_ := set $settings "ROLLCALL_STATUS_NOTE" . }}{{ end }}
 {{- if .certificates }}{{ $_ := set $settings "ROLLCALL_CERTS_DIR" "/certificates" }}{{ end }}
 {{- if .user }}{{ $_ := merge $settings (dict "ROLLCALL_AGENT_USER" .user "ROLLCALL_AGENT_PASSWORD_FILE" "/password/password") }}{{ end }}
 {{- range $name, $value := .given }}
@@ -280,7 +290,7 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
 {{- $_ = set $container.readinessProbe.httpGet "path" (print "/livez?listed=" (get .given "listing-timeout" | default .sidecar.listingTimeout)) }}
 {{- end }}
 
-{{/* Adds the container, the hooks, the volumes and the Secrets of the image to the pod. */}}
+{{/* Adds the container, the hooks, the reports of exec probes, the volumes and the Secrets of the image to the pod. */}}
 {{- define "rollcall.inject.pod" }}
 {{- $spec := .pod.spec }}
 {{- $_ := set .pod.metadata "annotations" (set (.pod.metadata.annotations | default dict) "rollcall.dev/release" .sidecar.release) }}
@@ -292,6 +302,12 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
     {{- $_ = set . "lifecycle" (set (.lifecycle | default dict) "preStop" (dict "sleep" (dict "seconds" $seconds))) }}
     {{- $_ = set $spec "terminationGracePeriodSeconds" (add $grace $seconds) }}
   {{- end }}
+{{- end }}
+{{- range .reporting }}
+  {{- $report := $.sidecar.execProbe }}
+  {{- $exec := .readinessProbe.exec }}
+  {{- $_ = set $exec "command" (concat $report.wrapper (list (print $report.mount.mountPath "/" .name)) ($exec.command | default list)) }}
+  {{- $_ = set . "volumeMounts" (append (.volumeMounts | default list) $report.mount) }}
 {{- end }}
 {{- $pullSecrets := list }}
 {{- range .root.Values.imagePullSecrets }}{{ $pullSecrets = append $pullSecrets (dict "name" .) }}{{ end }}

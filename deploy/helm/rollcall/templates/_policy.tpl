@@ -103,10 +103,13 @@ A variable is evaluated when it is used, so those after "malformed" can rely on 
   expression: variables.given[?'rollcall.dev/check'].orValue('')
 - name: headers
   expression: variables.probes.filter(p, has(p.probe.httpGet))[?0].action.?httpHeaders.orValue([])
+- name: followsProbes
+  expression: variables.port != 0 && variables.check == ''
 - name: usedProbes
-  expression: >-
-    variables.probes.filter(p, variables.port != 0 && variables.check == ''
-      && (!has(p.probe.httpGet) || p.action.?httpHeaders.orValue([]) == variables.headers))
+  expression: variables.probes.filter(p, variables.followsProbes)
+# The containers whose exec probes report to the agent.
+- name: reporting
+  expression: variables.containers.filter(c, variables.followsProbes && c.?readinessProbe.?exec.hasValue())
 
 # Listeners. On the network of a node, the default ports may belong to etcd.
 - name: hostNetwork
@@ -186,7 +189,9 @@ A variable is evaluated when it is used, so those after "malformed" can rely on 
     : variables.port == 0 && ['tags', 'meta', 'weight', 'warm-up', 'ttl', 'check'].exists(name, 'rollcall.dev/' + name in variables.given)
       ? {{ quote $problems.unregistered }}
     : variables.port != 0 && size(variables.names) > 32 ? {{ quote $problems.manyPorts }}
-    : !variables.isTcp && size(variables.probes) == 0 && variables.check == '' ? {{ quote $problems.noCheck }}
+    : !variables.isTcp && size(variables.probes) + size(variables.reporting) == 0 && variables.check == '' ? {{ quote $problems.noCheck }}
+    : variables.usedProbes.exists(p, has(p.probe.httpGet) && p.action.?httpHeaders.orValue([]) != variables.headers)
+      ? {{ quote $problems.headers }}
     : variables.agentPort < 1024 ? {{ quote $problems.agentPort }}
     : variables.metricsPort < 1024 ? {{ quote $problems.metricsPort }}
     {{- if not .root.Values.join }}

@@ -36,15 +36,28 @@ env:
 {{- /* The variables that depend on the pod, in their order. */}}
 settings: [ROLLCALL_LISTEN_CLIENT_URLS, ROLLCALL_ENDPOINTS, ROLLCALL_LISTEN_METRICS_URLS, ROLLCALL_CERTS_DIR, ROLLCALL_AGENT_USER,
   ROLLCALL_AGENT_PASSWORD_FILE, ROLLCALL_ZONE, ROLLCALL_APP_NAME, ROLLCALL_APP_ADDRESS, ROLLCALL_APP_PORT, ROLLCALL_APP_TAGS,
-  ROLLCALL_APP_META, ROLLCALL_APP_WEIGHT, ROLLCALL_APP_WARM_UP, ROLLCALL_APP_TTL, ROLLCALL_STATUS_NOTE]
+  ROLLCALL_APP_META, ROLLCALL_APP_WEIGHT, ROLLCALL_APP_WARM_UP, ROLLCALL_APP_TTL]
 drainSeconds: {{ dig "drainSeconds" 5 $values | int | quote }}
 minMemory: {{ $minMiB }}Mi
 listingTimeout: {{ $values.listingTimeout | default "30s" }}
 {{- /* For pods in which each container has a limit, which their class or a quota may require. */}}
 cpuLimit: {{ ternary "250m" "100m" (not (include "rollcall.isNative" $agent)) }}
 userAgent: kube-probe/{{ .Capabilities.KubeVersion.Major }}.{{ .Capabilities.KubeVersion.Minor }}
-execNote: "the agent cannot run the exec probe, so the pod may not be ready: set the annotation rollcall.dev/check"
-headersNote: "the agent leaves out a probe with other headers, so the pod may not be ready: set the annotation rollcall.dev/check"
+{{- /*
+Only the kubelet can run an exec probe, and the pod's account may not read the result from the API server. So the probe also writes its
+exit code to a shared file, in place, because the agent may read it at any time. A probe that is killed leaves the file to get old.
+*/}}
+execProbe:
+  volume: { name: rollcall-probes, emptyDir: { medium: Memory, sizeLimit: 1Mi } }
+  mount: { name: rollcall-probes, mountPath: /rollcall-probes }
+  wrapper: [/bin/sh, -c, '(exec "$@"); code=$?; umask 022; echo $code 1<>"$0"; exit $code']
+  {{- /* Its arguments are the file, and the greatest age in seconds. */}}
+  check: >-
+    exec:/bin/sh -c '[ -e "$0" ] || { echo "the readiness probe has not run: if its container has no /bin/sh, set the annotation rollcall.dev/check"; exit 2; };
+    find "$0" -newermt "$1 seconds ago" | grep -q . || { echo "the readiness probe has no result within $1 s"; exit 2; };
+    read -r code <"$0"; echo "exit code $code of the readiness probe"; [ "$code" = 0 ] || exit 2'
+  {{- /* Seconds for the delays of the kubelet, and for the check's own processes. */}}
+  slack: 5
 agentPorts: [2379, 12379, 22379, 23379]
 metricsPorts: [2381, 12381, 22381, 23381]
 certificates: {{ include "rollcall.agentCertificates" . | fromYaml | toJson }}
@@ -92,6 +105,7 @@ problems:
   manyPorts: "the pod has more than 32 named ports: remove names, or choose a container with the annotation rollcall.dev/container"
   meta: "annotation rollcall.dev/meta: use at most 64 pairs"
   probePort: "a readiness probe names a port that its container does not declare: correct the probe"
+  headers: "the HTTP readiness probes have different headers, which the agent cannot repeat: make them equal, or set the annotation rollcall.dev/container or rollcall.dev/check"
   noCheck: "the port of the service is not TCP, so the agent cannot check it: add a readiness probe, or the annotation rollcall.dev/check"
   agentPort: "annotation rollcall.dev/agent-port: use a free port from 1024 to 65535"
   metricsPort: "annotation rollcall.dev/metrics-port: use a free port from 1024 to 65535"

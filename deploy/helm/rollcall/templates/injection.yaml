@@ -40,25 +40,32 @@ spec:
           + ':' + string(p.port)
           + (has(p.probe.httpGet) ? (p.action.path.startsWith('/') ? '' : '/') + p.action.path.replace(' ', '%20')
             : has(p.probe.grpc) ? '/' + p.action.?service.orValue('') : '').replace('$', '$$'))
-    # The probes of other containers say nothing about the registered port.
+    - name: execChecks
+      expression: >-
+        variables.reporting.map(c, {{ toRawJson $sidecar.execProbe.check }} + ' /probes/' + c.name + ' '
+          + string(c.readinessProbe.periodSeconds + 2 * c.readinessProbe.timeoutSeconds + {{ $sidecar.execProbe.slack }}))
+    - name: timings
+      expression: variables.usedProbes.map(p, dyn(p.probe)) + variables.reporting.map(c, dyn(c.readinessProbe))
+    # The probes of other containers say nothing about the registered port, and the result of an exec probe outlasts a crash.
     - name: needsPortCheck
       expression: >-
-        variables.isTcp && size(variables.containers) > 1 && size(variables.usedProbes) > 0
-        && !variables.usedProbes.exists(p, variables.port == p.port || variables.port in p.covers)
+        variables.isTcp && size(variables.timings) > 0
+        && !variables.usedProbes.exists(p, size(variables.containers) == 1 || variables.port == p.port || variables.port in p.covers)
     - name: checks
       expression: >-
         variables.check != ''
         ? [variables.check.replace('$', '$$').replace('://:', '://[$(POD_IP)]:', variables.check.matches('^[a-z]+://:') ? 1 : 0)]
-        : variables.probeUrls + (variables.needsPortCheck ? ['tcp://[$(POD_IP)]:' + string(variables.port)] : [])
+        : variables.probeUrls + variables.execChecks + (variables.needsPortCheck ? ['tcp://[$(POD_IP)]:' + string(variables.port)] : [])
     # Three failures are also the agent's default, with which one refused connection is enough.
     - name: args
       expression: >-
         ['agent'] + variables.checks.map(url, '--check=' + url)
         + (variables.checks.exists(url, url.startsWith('http')) ? ['--check-status=200-399'] : [])
         + (variables.checks.exists(url, url.matches('^(https|tls|grpcs):')) ? ['--check-tls-verify=false'] : [])
-        + variables.usedProbes[?0].probe.optMap(timing, [
+        + variables.timings[?0].optMap(timing, [
             '--check-interval=' + string([86400, int(timing.periodSeconds)].min()) + 's',
-            '--check-timeout=' + string([3600, variables.usedProbes.map(p, int(p.probe.timeoutSeconds)).max()].min()) + 's',
+            '--check-timeout=' + string([3600, (variables.timings.map(p, int(p.timeoutSeconds))
+              + variables.reporting.map(c, {{ $sidecar.execProbe.slack }})).max()].min()) + 's',
             '--check-rise=' + string([100, int(timing.successThreshold)].min())]
           + (timing.failureThreshold == 3 ? [] : ['--check-fall=' + string([100, int(timing.failureThreshold)].min())])
           + (variables.usedProbes.exists(p, has(p.probe.httpGet)) && !variables.headers.exists(h, h.name.lowerAscii() == 'user-agent')
@@ -78,9 +85,6 @@ spec:
           'ROLLCALL_APP_ADDRESS': '$(POD_IP)',
           'ROLLCALL_APP_PORT': ([string(variables.port)] + variables.names.map(name,
             string(name) + '=' + string(variables.tcp.filter(p, p.?name.orValue('') == name)[0].containerPort))).join(','),
-          'ROLLCALL_STATUS_NOTE': variables.port == 0 || variables.check != '' ? ''
-            : variables.containers.exists(c, c.?readinessProbe.?exec.hasValue()) ? '{{ $sidecar.execNote }}'
-            : size(variables.usedProbes) < size(variables.probes) ? '{{ $sidecar.headersNote }}' : '',
           'ROLLCALL_CERTS_DIR': variables.certificates == '' ? '' : '/certificates',
           'ROLLCALL_AGENT_USER': string(variables.user),
           'ROLLCALL_AGENT_PASSWORD_FILE': variables.user == '' ? '' : '/password/password',
@@ -109,6 +113,7 @@ spec:
           'secretName': dyn(variables.certificates), 'items': dyn({{ toJson $sidecar.certificates.items }})})}])
         + (variables.user == '' ? [] : [{'name': dyn('rollcall-password'), 'secret': dyn({
           'secretName': variables.given[?'rollcall.dev/secret'].orValue('{{ $sidecar.secretPrefix }}' + variables.user)})}])
+        + (size(variables.reporting) == 0 ? [] : [{{ include "rollcall.cel" $sidecar.execProbe.volume }}])
     - name: imagePullSecrets
       expression: >-
         dyn({{ toJson (.Values.imagePullSecrets | default list) }}).map(name, {'name': name})
@@ -117,6 +122,8 @@ spec:
       expression: >-
         variables.spec.containers.transformList(i, c, variables.drainSeconds > 0
           && variables.spec.terminationGracePeriodSeconds > 0 && !c.?lifecycle.?preStop.hasValue(), i)
+    - name: wrapped
+      expression: variables.spec.containers.transformList(i, c, variables.reporting.exists(one, one.name == c.name), i)
   mutations:
     # An ApplyConfiguration cannot set atomic lists such as "args".
     - patchType: JSONPatch
@@ -148,6 +155,14 @@ spec:
             .map(i, JSONPatch{op: 'add', path: '/spec/containers/' + string(i) + '/lifecycle', value: {}})
           + variables.delayed.map(i, JSONPatch{op: 'add', path: '/spec/containers/' + string(i) + '/lifecycle/preStop',
               value: {'sleep': {'seconds': variables.drainSeconds}}})
+          + variables.wrapped.filter(i, !has(variables.spec.containers[i].volumeMounts))
+            .map(i, JSONPatch{op: 'add', path: '/spec/containers/' + string(i) + '/volumeMounts', value: []})
+          + variables.wrapped.map(i, JSONPatch{op: 'add', path: '/spec/containers/' + string(i) + '/volumeMounts/-',
+              value: {{ include "rollcall.cel" $sidecar.execProbe.mount }}})
+          + variables.wrapped.map(i, JSONPatch{op: 'add', path: '/spec/containers/' + string(i) + '/readinessProbe/exec/command',
+              value: {{ toRawJson $sidecar.execProbe.wrapper }}
+                + ['{{ $sidecar.execProbe.mount.mountPath }}/' + string(variables.spec.containers[i].name)]
+                + variables.spec.containers[i].readinessProbe.exec.?command.orValue([])})
           {{- range list "volumes" "imagePullSecrets" }}
           + variables.{{ . }}.filter(item, !variables.spec.?{{ . }}.orValue([]).exists(own, own.?name.orValue('') == item.name))
             .map(item, JSONPatch{op: 'add', path: '/spec/{{ . }}/-', value: item})
@@ -204,10 +219,6 @@ spec:
       message: "no release has added an agent: set the annotation rollcall.dev/release, for example to {{ $sidecar.release }}"
     - expression: request.operation != 'CREATE' || !variables.isMine || !variables.hasAgent || 'rollcall.dev/release' in variables.given
       message: the pod has its own container named rollcall, so its label and annotations of rollcall.dev have no effect
-    - expression: "!variables.registers || variables.check != '' || !variables.containers.exists(c, c.?readinessProbe.?exec.hasValue())"
-      message: "the agent cannot run an exec probe, so the pod may get traffic before it is ready: set the annotation rollcall.dev/check"
-    - expression: "!variables.registers || variables.check != '' || size(variables.usedProbes) == size(variables.probes)"
-      message: the agent leaves out HTTP probes whose headers differ from those of the first one
     - expression: "!variables.registers || variables.declared.all(p, !has(p.name) || p.name in variables.names)"
       message: only TCP ports whose names begin with a letter become named ports
     - expression: >-

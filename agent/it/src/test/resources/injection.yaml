@@ -37,7 +37,6 @@ several containers:
       - { name: app, ports: [{ name: http, containerPort: 80 }] }
       - { name: cache, ports: [{ name: http, containerPort: 81 }], readinessProbe: { httpGet: { port: http } } }
       - { name: rpc, readinessProbe: { grpc: { port: 82 }, timeoutSeconds: 7 } }
-      - { name: other, readinessProbe: { httpGet: { port: 83, httpHeaders: [{ name: A, value: b }] } } }
   env: { ROLLCALL_APP_PORT: "80,http=80" }
   args: ["--check=http://[10.9.1.2]:81/", "--check=grpc://[10.9.1.2]:82/", "--check=tcp://[10.9.1.2]:80", --check-status=200-399,
     --check-interval=10s, --check-timeout=7s, --check-rise=1, "--check-header=User-Agent: kube-probe/1.34"]
@@ -45,7 +44,12 @@ several containers:
     /initContainers/1/name: migrate
     /initContainers/0/livenessProbe/httpGet/port: 12381
     /containers/0/lifecycle: { postStart: { exec: { command: [x] } }, preStop: { sleep: { seconds: 5 } } }
-  warns: headers differ
+probes with different headers:
+  spec:
+    containers:
+      - { name: a, readinessProbe: { httpGet: { port: 80 } } }
+      - { name: b, readinessProbe: { httpGet: { port: 81, httpHeaders: [{ name: A, value: b }] } } }
+  refused: different headers
 two probes with the same headers:
   spec:
     containers:
@@ -74,13 +78,32 @@ UDP with a probe:
   env: { ROLLCALL_APP_PORT: "53" }
 an exec probe:
   spec: &exec { containers: [{ ports: [{ containerPort: 80 }], readinessProbe: { exec: { command: [x] } } }] }
-  args: []
-  env: { ROLLCALL_STATUS_NOTE: "the agent cannot run the exec probe, so the pod may not be ready: set the annotation rollcall.dev/check" }
-  warns: exec probe
+  stored:
+    /containers/0/readinessProbe/exec/command/3: /rollcall-probes/app
+    /containers/0/readinessProbe/exec/command/4: x
+    /initContainers/0/args/2: "--check=tcp://[$(POD_IP)]:80"
+    /initContainers/0/volumeMounts/2/mountPath: /probes
+exec probes beside another probe, and a port that is not TCP:
+  spec:
+    volumes: [{ name: data, emptyDir: {} }]
+    containers:
+      - { name: a, ports: [{ containerPort: 53, protocol: UDP }], volumeMounts: [{ name: data, mountPath: /data }],
+          readinessProbe: { exec: { command: [sh, -c, 'pg_isready -U "$(USER)" $$'] }, periodSeconds: 3, timeoutSeconds: 8 } }
+      - { name: b, readinessProbe: { httpGet: { port: 81 } } }
+      - { name: c, readinessProbe: { exec: { command: [redis-cli, ping] } } }
+  stored:
+    /containers/0/readinessProbe/exec/command/6: 'pg_isready -U "$(USER)" $$'
+    /containers/0/volumeMounts/1/name: rollcall-probes
+    /containers/1/volumeMounts: null
+    /containers/2/readinessProbe/exec/command/3: /rollcall-probes/c
+UDP with an exec probe:
+  spec: { containers: [{ ports: [{ containerPort: 53, protocol: UDP }], readinessProbe: { exec: { command: [x] } } }] }
+  env: { ROLLCALL_APP_PORT: "53" }
 an exec probe and a check:
   given: { check: "http://:80/$(POD_IP)" }
   spec: *exec
   args: ["--check=http://[10.9.1.2]:80/$(POD_IP)", --check-status=200-399]
+  stored: { /containers/0/readinessProbe/exec/command: [x] }
 an own User-Agent, and a strict wait:
   given: { listing-timeout: never }
   spec: { containers: [{ readinessProbe: { httpGet: { port: 2381, httpHeaders: [{ name: user-agent, value: a }] } } }] }

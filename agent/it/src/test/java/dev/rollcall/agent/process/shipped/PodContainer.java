@@ -128,6 +128,13 @@ final class PodContainer {
         return line(words.get(0), words.subList(1, words.size()));
     }
 
+    /** Returns the command of the readiness probe. */
+    String[] readinessProbe() {
+        List<String> words = ((JsonArray) at(spec, "/readinessProbe/exec/command"))
+                .stream().map(word -> expand((String) word)).toList();
+        return line(words.get(0), words.subList(1, words.size()));
+    }
+
     private String[] line(String program, List<String> arguments) {
         List<String> line = new ArrayList<>(List.of("env"));
         variables.forEach((name, value) -> line.add(name + "=" + value));

@@ -20,6 +20,7 @@ import io.vertx.core.json.JsonObject;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Deque;
 import java.util.List;
@@ -173,6 +174,51 @@ class SidecarIT {
             terminate(agent, sidecar);
             Await.until("the instance is gone", () -> instances().isEmpty());
         }
+    }
+
+    @Test
+    void aPodFollowsItsExecProbe() throws Exception {
+        Path ready = directory.resolve("ready");
+        JsonObject template = template("exec");
+        ((JsonObject) at(template, "/spec/containers/0"))
+                .put("readinessProbe", yaml("{exec: {command: [test, -e, " + ready + "]}, periodSeconds: 1}"));
+        kubernetes.create("/api/v1/namespaces/shop/pods", template);
+        JsonObject pod = awaitPod("shop", "app=exec", "10.9.1.5");
+        PodContainer sidecar = container(pod, "/initContainers/0");
+        String shared = directory.resolve("exec/probes") + "/";
+        sidecar.replace(" /probes/", " " + shared);
+        List<String> probe = new ArrayList<>(network.enter());
+        probe.addAll(List.of(new PodContainer(pod, "/containers/0")
+                .replace("/rollcall-probes/", shared)
+                .readinessProbe()));
+        try (Program service = network.start("python3", "-m", "http.server", "--bind=10.9.1.5", "8080");
+                Program agent = start(sidecar, "10.9.1.5")) {
+            Await.until(
+                    "the port is open",
+                    () -> !network.get("http://10.9.1.5:8080").isEmpty());
+            service.await("GET / ");
+            Await.until(
+                    "the check has run",
+                    () -> network.get("http://localhost:2379/v1/agent/checks").contains("has not run"));
+            Await.until("the instance is registered", () -> instances().size() == 1);
+            assertContains(status(), "starting critical");
+
+            Files.createFile(ready);
+            probeUntil(probe, 0, "passing");
+            Files.delete(ready);
+            probeUntil(probe, 1, "critical");
+            Files.createFile(ready);
+            probeUntil(probe, 0, "passing");
+            Await.until("a probe that hangs fails", () -> status().equals("critical"));
+            terminate(agent, sidecar);
+        }
+    }
+
+    private void probeUntil(List<String> probe, int exitCode, String status) {
+        Await.until("the instance is " + status, () -> {
+            Program.run(exitCode, probe);
+            return status().equals(status);
+        });
     }
 
     /** The pages of the executable are shared between the pods of a node, and can be dropped. */
