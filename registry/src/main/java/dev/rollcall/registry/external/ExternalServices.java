@@ -146,6 +146,17 @@ public class ExternalServices {
         return loop.call(() -> read(service, id).map(stored -> Optional.ofNullable(decodeOrNull(stored.definition()))));
     }
 
+    /** Reads the definitions of some entries in one request. Those that have been deleted since are left out. */
+    public Future<List<ExternalService>> definitions(List<Entry> entries) {
+        String[] keys = entries.stream()
+                .map(one -> ExternalService.key(one.service(), one.id()))
+                .toArray(String[]::new);
+        return loop.call(() -> store.get(keys)
+                .map(read -> read.found().stream()
+                        .flatMap(pair -> Stream.ofNullable(decodeOrNull(pair)))
+                        .toList()));
+    }
+
     /** Passes on the valid definitions below a prefix. Only those with a matching key are decoded. */
     public Future<KeyValue.Scan> scan(String prefix, Predicate<String> keys, Consumer<ExternalService> valid) {
         return loop.call(() -> loop.timed(store.untimed().scan(prefix, false, page -> {

@@ -3,15 +3,11 @@ package dev.rollcall.agent.base;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.Locale;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the name that a user meant. */
 public final class Spelling {
-    private static final Pattern PUNCTUATION = Pattern.compile("[^\\p{L}\\p{N}]");
-
     /** A shorter name is one letter away from too many texts. */
     private static final int SHORTEST_WORD = 3;
 
@@ -62,7 +58,13 @@ public final class Spelling {
     }
 
     private static String letters(String text) {
-        return PUNCTUATION.matcher(text).replaceAll("").toLowerCase(Locale.ROOT);
+        StringBuilder letters = new StringBuilder(text.length());
+        for (int at = 0; at < text.length(); at++) {
+            if (Character.isLetterOrDigit(text.charAt(at))) {
+                letters.append(Character.toLowerCase(text.charAt(at)));
+            }
+        }
+        return letters.toString();
     }
 
     /** Edit distance of two words (Levenshtein). */

@@ -8,7 +8,9 @@ import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -85,8 +87,13 @@ final class FailoverCommand extends RemoteCommand implements Runnable {
                     method.equals("PUT") ? rule.encode().put("force", force).encode() : "";
             result = http.send(method, path + "/failover", body, "failover", AgentHttp.OWNER_TIMEOUT);
             rules = List.of(result);
-        } else if (!result.child("defaultFailover").texts("to").isEmpty()) {
-            rules.add(0, new JsonReader(JsonObject.of("failover", result.object("defaultFailover"))));
+        } else {
+            addOmitted(http, rules);
+            result.source()
+                    .put("failovers", rules.stream().map(JsonReader::source).toList());
+            if (!result.child("defaultFailover").texts("to").isEmpty()) {
+                rules.add(0, new JsonReader(JsonObject.of("failover", result.object("defaultFailover"))));
+            }
         }
         printResult(result.source(), table(rules));
         out().flush();
@@ -105,6 +112,18 @@ final class FailoverCommand extends RemoteCommand implements Runnable {
         }
     }
 
+    /** The list of sites has a limit, and only the services that its agent holds. */
+    private void addOmitted(AgentHttp http, List<JsonReader> rules) {
+        Set<String> listed = rules.stream().map(one -> one.text("service")).collect(Collectors.toSet());
+        for (JsonReader one :
+                http.lookup(RuleChecks.ALL_RULES, "services", this::report).children("services")) {
+            if (one.has("failover") && !listed.contains(one.text("name"))) {
+                rules.add(
+                        new JsonReader(JsonObject.of("service", one.text("name"), "failover", one.object("failover"))));
+            }
+        }
+    }
+
     private static String table(List<JsonReader> rules) {
         Table table = new Table("SERVICE", "TO", "BELOW", "RETURN AFTER", "TAGS", "LOCAL", "USES NOW");
         for (JsonReader one : rules) {
@@ -117,7 +136,7 @@ final class FailoverCommand extends RemoteCommand implements Runnable {
                     rule.below(),
                     rule.returnAfter().toSeconds() + "s",
                     String.join(",", rule.tags()),
-                    named ? one.number("localEndpoints") : "",
+                    named && one.has("localEndpoints") ? one.number("localEndpoints") : "",
                     String.join(",", one.texts("failedOverTo")));
         }
         return table.text();

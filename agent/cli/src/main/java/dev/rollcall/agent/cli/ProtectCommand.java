@@ -97,7 +97,7 @@ final class ProtectCommand extends RemoteCommand implements Runnable {
     private void list() {
         Table table = new Table("SERVICE", "BELOW", "KEPT");
         JsonArray found = new JsonArray();
-        JsonReader all = agentHttp().lookup("/v1/services", "services", this::report);
+        JsonReader all = agentHttp().lookup(RuleChecks.ALL_RULES, "services", this::report);
         for (JsonReader summary : all.children("services")) {
             String name = RegisteredNames.ofSummary(summary);
             SplitCommand.warnIfIgnored(name, summary, this::report);

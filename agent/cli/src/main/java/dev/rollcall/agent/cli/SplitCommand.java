@@ -115,7 +115,7 @@ final class SplitCommand extends RemoteCommand implements Runnable {
     private void list() {
         Table table = new Table("SERVICE", "SPLIT");
         JsonArray found = new JsonArray();
-        JsonReader all = agentHttp().lookup("/v1/services", "services", this::report);
+        JsonReader all = agentHttp().lookup(RuleChecks.ALL_RULES, "services", this::report);
         for (JsonReader summary : all.children("services")) {
             warnIfIgnored(RegisteredNames.ofSummary(summary), summary, this::report);
             if (summary.has("split")) {

@@ -2,6 +2,7 @@ package dev.rollcall.agent.eureka;
 
 import dev.rollcall.agent.api.http.AllowedMethods;
 import dev.rollcall.agent.api.http.CrossOriginFilter;
+import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.Problem;
 import dev.rollcall.agent.api.http.RequestFailures;
 import dev.rollcall.agent.api.http.body.BodyMemory;
@@ -31,6 +32,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
@@ -46,6 +48,10 @@ public final class EurekaRoutes {
     private static final String PREFIX = "/eureka";
     private static final int MAX_BODY_BYTES = 128 << 10;
     private static final int MAX_BATCH_BYTES = 1 << 20;
+
+    /** What Eureka's clients and servers send with heartbeats and with changes of a status. */
+    private static final Parameters OF_CHANGES =
+            Parameters.of("status", "overriddenstatus", "lastdirtytimestamp", "value", "token");
 
     private final Gate gate;
     private final Reads reads;
@@ -127,6 +133,9 @@ public final class EurekaRoutes {
         Optional<Route> found =
                 matching.stream().filter(route -> route.method().equals(method)).findFirst();
         if (found.isPresent()) {
+            if (!method.equals("GET")) {
+                parametersOf(context, found.get()).checkChange(context);
+            }
             found.get().handler().accept(new Call(context, path));
         } else if (matching.isEmpty()) {
             Problem.send(
@@ -138,6 +147,15 @@ public final class EurekaRoutes {
             AllowedMethods.refuse(allowed.replace("GET", "GET, HEAD"), Problem::send)
                     .handle(context);
         }
+    }
+
+    /** Each parameter of a change of metadata is a key. */
+    private static Parameters parametersOf(RoutingContext context, Route change) {
+        return change.path().contains("metadata")
+                ? Parameters.NONE.andRepeatable(context.queryParams().names().stream()
+                        .map(name -> name.toLowerCase(Locale.ROOT))
+                        .toList())
+                : OF_CHANGES;
     }
 
     private static String utf8(byte[] body) {

@@ -5,6 +5,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import dev.rollcall.agent.api.http.AllowedMethods;
 import dev.rollcall.agent.api.http.ClientDisconnect;
 import dev.rollcall.agent.api.http.DiagnosticsRoutes;
+import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.consul.http.common.ConsulErrors;
 import dev.rollcall.agent.consul.http.common.ConsulResponse;
@@ -52,6 +53,7 @@ public final class MonitorRoute {
     }
 
     private static synchronized Client open(RoutingContext context) {
+        Parameters.of("loglevel", "logjson", "token").checkRead(context);
         String name = context.request().getParam("loglevel", "info");
         Level level = Level.toLevel(name.equalsIgnoreCase("err") ? "error" : name, null);
         if (level == null) {

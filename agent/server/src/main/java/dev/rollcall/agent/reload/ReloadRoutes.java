@@ -1,10 +1,9 @@
 package dev.rollcall.agent.reload;
 
-import dev.rollcall.agent.api.http.AllowedMethods;
 import dev.rollcall.agent.api.http.CrossOriginFilter;
+import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.Problem;
 import dev.rollcall.agent.api.http.RequestFailures;
-import dev.rollcall.agent.api.http.body.BodyMemory;
 import dev.rollcall.agent.api.http.body.BodyReader;
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.api.http.request.ApiRequest;
@@ -13,7 +12,8 @@ import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.consul.http.common.ConsulResponse;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.Permit;
-import io.vertx.core.Future;
+import dev.rollcall.agent.http.discovery.ApiRoutes;
+import io.vertx.core.Handler;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
@@ -23,35 +23,26 @@ import io.vertx.ext.web.RoutingContext;
 public record ReloadRoutes(Reloader reloader, Gate gate) {
     private static final String PATH = "/v1/agent/reload";
 
-    /** Some clients send {@code {}} or {@code null} for no body. */
-    private static final int MAX_BODY_BYTES = 4;
-
-    private static final int TOO_LARGE = 413;
+    /** Consul's Go client adds what it is configured with to each request. They do not change what is reloaded. */
+    private static final Parameters OF_CONSUL = Parameters.of("token", "dc", "wait", "ns", "partition");
 
     public void mountOn(Router router) {
-        mount(router, HttpMethod.POST, Problem::send);
-        mount(router, HttpMethod.PUT, ConsulResponse::error);
-        router.route(PATH).handler(AllowedMethods.refuse("POST, PUT", Problem::send));
-    }
-
-    private void mount(Router router, HttpMethod method, RequestFailures.ErrorResponse errors) {
-        router.route(method, PATH)
-                .failureHandler(context -> RequestFailures.respond(context, context.failure(), 0, errors))
-                .handler(new CrossOriginFilter(errors))
+        ApiRoutes api = new ApiRoutes(router, gate, failure(Problem::send));
+        api.change(HttpMethod.POST, PATH, Parameters.NONE, this::reload);
+        router.put(PATH)
+                .failureHandler(failure(ConsulResponse::error))
+                .handler(new CrossOriginFilter(ConsulResponse::error))
                 .handler(ApiRequest.handler(gate::identifyWriter))
-                .handler(this::refuseBody)
+                .handler(context -> {
+                    OF_CONSUL.checkChange(context);
+                    BodyReader.requireNone(context);
+                })
                 .handler(this::reload);
+        api.refuseOthers(PATH, "POST, PUT");
     }
 
-    private void refuseBody(RoutingContext context) {
-        String reason = "a reload takes no body: it reads the --services-file and --config-dir of the agent";
-        new BodyReader(new BodyMemory(Long.MAX_VALUE), MAX_BODY_BYTES)
-                .read(context, body -> Future.succeededFuture())
-                .onSuccess(none -> context.next())
-                .onFailure(cause -> context.fail(
-                        cause instanceof RejectedException rejected && rejected.status() == TOO_LARGE
-                                ? new RejectedException(400, reason)
-                                : cause));
+    private static Handler<RoutingContext> failure(RequestFailures.ErrorResponse errors) {
+        return context -> RequestFailures.respond(context, context.failure(), 0, errors);
     }
 
     private void reload(RoutingContext context) {

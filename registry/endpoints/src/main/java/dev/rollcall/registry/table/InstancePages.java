@@ -39,6 +39,7 @@ public final class InstancePages {
     /** The rules that apply to the next page: those of the last service that had any. */
     private Map<String, ServiceRules> lastRules = Map.of();
 
+    private Map<String, ServiceRules> rulesOfPage = Map.of();
     private boolean more = true;
 
     InstancePages(EventLoopExecutor loop, KeyValue store, Predicate<String> candidates, RecordReader records) {
@@ -51,6 +52,11 @@ public final class InstancePages {
     /** Returns the rules of failover on the pages so far, by service. */
     public Map<String, ServiceRules> failovers() {
         return failovers;
+    }
+
+    /** Returns the rules on the last page, by service, also those of services without instances. */
+    public Map<String, ServiceRules> rules() {
+        return rulesOfPage;
     }
 
     public boolean hasNext() {
@@ -92,6 +98,7 @@ public final class InstancePages {
                         .add(records.adapt(pair.value(), instance));
             }
         }
+        rulesOfPage = rules;
         List<ServiceView> views = new ArrayList<>();
         services.forEach((name, instances) -> views.add(ServiceView.ranked(
                 name, revision, new CorrectedList(instances, rules.getOrDefault(name, ServiceRules.NONE)))));

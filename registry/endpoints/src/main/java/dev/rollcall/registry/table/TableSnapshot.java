@@ -110,6 +110,14 @@ public final class TableSnapshot {
                 .toList();
     }
 
+    /** Returns the services that have rules, with or without instances, sorted by name. */
+    @API(status = API.Status.INTERNAL)
+    public List<ServiceView> withRules() {
+        return views.values().stream()
+                .filter(view -> !view.rules().isEmpty() && !view.name().equals(StoredLists.DIRECTORY))
+                .toList();
+    }
+
     /** Returns the number of services with suspects. */
     public long protectedServices() {
         return views.values().stream().filter(ServiceView::isProtected).count();

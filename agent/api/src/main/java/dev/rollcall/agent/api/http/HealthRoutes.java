@@ -1,5 +1,6 @@
 package dev.rollcall.agent.api.http;
 
+import dev.rollcall.agent.base.Spelling;
 import dev.rollcall.agent.base.metrics.Counter;
 import dev.rollcall.agent.base.metrics.Gauge;
 import dev.rollcall.agent.base.metrics.Metrics;
@@ -18,6 +19,8 @@ import java.util.function.Supplier;
  * the connection. Only a restart gives a network back to a container that has lost it.
  */
 final class HealthRoutes {
+    private static final List<String> LISTED = List.of("listed");
+
     /**
      * One check of a probe.
      *
@@ -143,6 +146,11 @@ final class HealthRoutes {
     }
 
     private void probe(RoutingContext context, String type, List<Check> checks) {
+        if (context.queryParams().names().stream().anyMatch(name -> Spelling.variantOf(name, LISTED) != null)) {
+            // The agent has responded to the valid form. A probe without its condition would pass too early.
+            Problem.send(context, 400, "write this probe as /livez?listed=30s, without other parameters");
+            return;
+        }
         String starting = source.starting().get();
         if (starting != null) {
             // A recovering member is alive; a restart would only repeat the recovery.

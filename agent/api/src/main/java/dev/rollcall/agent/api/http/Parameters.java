@@ -71,6 +71,10 @@ public record Parameters(List<String> single, List<String> repeatable, List<Stri
         check(context, false);
     }
 
+    public List<String> names() {
+        return both(single, repeatable);
+    }
+
     /** Whether the route takes all parameters of a request. */
     public boolean takesAll(RoutingContext context) {
         return context.request().query() == null
@@ -90,7 +94,7 @@ public record Parameters(List<String> single, List<String> repeatable, List<Stri
                     throw new RejectedException(400, "the parameter " + name + " is repeated: give it once");
                 }
             } else if (!repeatable.contains(name)) {
-                List<String> known = both(single, repeatable);
+                List<String> known = names();
                 String meant = Spelling.variantOf(name, known);
                 if (change || meant != null || foreign.contains(name)) {
                     throw unknown(written, meant, known);

@@ -3,6 +3,7 @@ package dev.rollcall.agent.cli.doctor;
 import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.registry.model.JsonReader;
+import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -10,9 +11,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Finds rules of services that cannot take effect, for {@code doctor} and for the commands that set them. */
 public final class RuleChecks {
+    /** Lists the services that have rules, with or without instances. */
+    public static final String ALL_RULES = "/v1/services?rules=true";
+
     /** The field in which {@link #collect} leaves its results. */
     private static final String PROBLEMS = "problems";
 
@@ -93,6 +98,16 @@ public final class RuleChecks {
                 get.apply("/v1/services/" + service.text("name") + "/split")
                         .texts("warnings")
                         .forEach(warning -> problems.add(RegisteredNames.ofSummary(service) + ": " + warning));
+            }
+        }
+        for (JsonReader service : get.apply(ALL_RULES).children("services")) {
+            List<String> rules = Stream.of("split", "protectBelow", "rulesProblem")
+                    .filter(service::has)
+                    .map(rule -> rule + " " + Json.encode(service.source().getValue(rule)))
+                    .toList();
+            if (!rules.isEmpty() && service.number("instances", 1) == 0) {
+                problems.add(service.text("name") + " has no instances, and its next ones get these rules: "
+                        + String.join(", ", rules));
             }
         }
         return new JsonReader(sites.source().copy().put(PROBLEMS, new JsonArray(problems)));

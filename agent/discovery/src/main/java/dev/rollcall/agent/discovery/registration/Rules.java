@@ -53,7 +53,7 @@ public record Rules(EndpointTable table) {
                 throw new InvalidServiceException(
                         "the split has no tag: give one a share, or use DELETE to end the split");
             }
-            if (!force) {
+            if (!force && !split.equals(view.rules().split())) {
                 split.percents().keySet().forEach(tag -> requireTag(view, tag));
             }
             return change(permit, service, EventType.SPLIT, rules -> rules.withSplit(split, permit.userOrAgent()));

@@ -93,6 +93,9 @@ record AgentHandlers(
         if (DRAIN_FIELDS.stream().anyMatch(body::isNull)) {
             throw RequestBody.invalid("a field is null: give it a value, or leave it out");
         }
+        if (body.flag("undo") && body.flag("untilRestart")) {
+            throw RequestBody.invalid("undo ends every drain: remove untilRestart");
+        }
         boolean wait = Parameters.exactFlag(context, "wait");
         String service = body.has("service") ? Labels.of(body.text("service")) : null;
         Registrar.Drain kind = body.flag("untilRestart") ? Registrar.Drain.UNTIL_RESTART : Registrar.Drain.LASTING;
@@ -105,7 +108,7 @@ record AgentHandlers(
 
     void handover(RoutingContext context, Buffer received) {
         RequestBody body = RequestBody.parse(received, HANDOVER_FIELDS);
-        if (context.queryParams().contains("for") || (body.flag("undo") && body.has("for"))) {
+        if (body.flag("undo") && body.has("for")) {
             throw RequestBody.invalid("send the body {\"for\":\"60s\"}, {\"undo\":true}, or none");
         }
         Duration time = body.duration("for", Handover.DEFAULT_TIME);

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.agent.api.http.ListResponses;
+import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.Problem;
 import dev.rollcall.agent.api.http.StoreErrors;
 import dev.rollcall.agent.api.http.body.RejectedException;
@@ -73,8 +74,9 @@ public final class AgentListRoutes {
     }
 
     public void mountOn(Router router) {
-        DiscoveryRoutes.get(router, gate, "/v1/agents", context -> list(context, null));
-        DiscoveryRoutes.get(router, gate, "/v1/services/:name/consumers", context -> {
+        ApiRoutes api = new ApiRoutes(router, gate);
+        api.readOnly("/v1/agents", Parameters.NONE, context -> list(context, null));
+        api.readOnly("/v1/services/:name/consumers", Parameters.NONE, context -> {
             String name = DiscoveryRoutes.serviceOf(context);
             ReadScope.of(ApiRequest.of(context))
                     .require(name)

@@ -1,9 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.api.http.AllowedMethods;
 import dev.rollcall.agent.api.http.ClientDisconnect;
-import dev.rollcall.agent.api.http.CrossOriginFilter;
-import dev.rollcall.agent.api.http.Problem;
+import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.Gate;
@@ -12,6 +10,7 @@ import dev.rollcall.agent.discovery.registration.Registrar;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -27,12 +26,9 @@ record ConnectionRoute(Registrar registrar, Gate gate, AtomicInteger streams, Di
     private static final String PATH = "/v1/services/:name/instances/:id/connection";
 
     void mountOn(Router router) {
-        router.get(PATH)
-                .failureHandler(InstanceRoutes::fail)
-                .handler(new CrossOriginFilter(Problem::send))
-                .handler(ApiRequest.handler(gate::identifyWriter))
-                .handler(this::open);
-        router.route(PATH).handler(AllowedMethods.refuse("GET", Problem::send));
+        ApiRoutes api = new ApiRoutes(router, gate, InstanceRoutes::fail);
+        api.change(HttpMethod.GET, PATH, Parameters.NONE, this::open);
+        api.refuseOthers(PATH, "GET");
     }
 
     private void open(RoutingContext context) {

@@ -1,10 +1,9 @@
 package dev.rollcall.agent.http.discovery;
 
-import dev.rollcall.agent.api.http.AllowedMethods;
 import dev.rollcall.agent.api.http.Bodies;
-import dev.rollcall.agent.api.http.CrossOriginFilter;
 import dev.rollcall.agent.api.http.ListResponses;
 import dev.rollcall.agent.api.http.LookupShortcut;
+import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.Problem;
 import dev.rollcall.agent.api.http.RequestFailures;
 import dev.rollcall.agent.api.http.StoreErrors;
@@ -82,15 +81,18 @@ public final class DiscoveryRoutes {
             .map(DnsRecordType::valueOf)
             .toList();
 
-    private static final List<String> LOOKUP_PARAMETERS = withTarget("all", "filter", "standby");
-    private static final List<String> LIST_PARAMETERS = withTarget("filter", TextSearch.PARAMETER);
+    private static final Parameters TARGET = Parameters.of("filter").andRepeatable(Target.PARAMETERS);
+    private static final Parameters LOOKUP = TARGET.and("all", "standby");
+    private static final Parameters LIST = TARGET.andRepeatable(List.of(TextSearch.PARAMETER));
+    private static final Parameters SEARCH = Parameters.of(Arrays.stream(InstanceSearch.By.values())
+            .map(InstanceSearch.By::parameter)
+            .toArray(String[]::new));
 
     /** The keys of a request's {@link Catalog}, and of the {@link Lookup} whose age its response has. */
     private static final String CATALOG = "catalog";
 
     private static final String SOURCE = "source";
 
-    private final UnknownParameters unknown = new UnknownParameters();
     private final EndpointTable lookup;
     private final Catalog catalog;
     private final DnsResolver dns;
@@ -132,10 +134,6 @@ public final class DiscoveryRoutes {
         this.lists = new ListResponses(limits.lists());
     }
 
-    private static List<String> withTarget(String... parameters) {
-        return Stream.concat(Target.PARAMETERS.stream(), Stream.of(parameters)).toList();
-    }
-
     /**
      * @param all whether events contain all instances, or the endpoints only
      * @param standby whether they also contain the standby
@@ -174,18 +172,21 @@ public final class DiscoveryRoutes {
 
     /** Mounts all routes. */
     public void mountOn(Router router) {
-        get(router, gate, "/v1/services", ofAll(this::services));
+        ApiRoutes api = new ApiRoutes(router, gate);
+        api.readOnly("/v1/services", LIST.and("rules"), ofAll(this::services));
         mountLookup(router);
-        get(router, gate, "/v1/instances", ofAll(this::instances));
-        get(router, gate, VoterClient.SEARCH_PATH, this::search);
-        get(router, gate, "/v1/prometheus/targets", ofAll(this::prometheusTargets));
-        get(router, gate, "/v1/agent", agent::show);
-        get(router, gate, "/resolve", this::resolve);
+        api.readOnly("/v1/instances", LIST, ofAll(this::instances));
+        api.readOnly(VoterClient.SEARCH_PATH, SEARCH, this::search);
+        api.readOnly("/v1/prometheus/targets", LIST, ofAll(this::prometheusTargets));
+        api.readOnly("/v1/agent", Parameters.NONE, agent::show);
+        api.readOnly("/resolve", Parameters.of("name", "type"), this::resolve);
         new ConnectionRoute(agent.registrar(), gate, streams, limits).mountOn(router);
-        post(router, "/v1/agent/drain", withBody(agent::drain));
-        router.post("/v1/agent/handover").failureHandler(InstanceRoutes::fail);
-        post(router, "/v1/agent/handover", withBody(agent::handover));
-        post(router, "/v1/services/:name/confirm", new LossConfirmationHandler(lookup)::confirm);
+        api.changeWithBody(HttpMethod.POST, "/v1/agent/drain", Parameters.of("wait"), withBody(agent::drain));
+        new ApiRoutes(router, gate, InstanceRoutes::fail)
+                .changeWithBody(HttpMethod.POST, "/v1/agent/handover", Parameters.NONE, withBody(agent::handover));
+        String confirm = "/v1/services/:name/confirm";
+        api.change(HttpMethod.POST, confirm, Parameters.NONE, new LossConfirmationHandler(lookup)::confirm);
+        List.of("/v1/agent/drain", "/v1/agent/handover", confirm).forEach(path -> api.refuseOthers(path, "POST"));
     }
 
     /** Returns the route of most requests. */
@@ -194,17 +195,7 @@ public final class DiscoveryRoutes {
     }
 
     private void mountLookup(Router router) {
-        get(router, gate, "/v1/services/:name", this::service);
-    }
-
-    /** Mounts a route for requests that change something. */
-    private void post(Router router, String path, Handler<RoutingContext> handler) {
-        router.post(path)
-                .failureHandler(DiscoveryRoutes::fail)
-                .handler(new CrossOriginFilter(Problem::send))
-                .handler(ApiRequest.handler(gate::identifyWriter))
-                .handler(handler);
-        router.route(path).handler(AllowedMethods.refuse("POST", Problem::send));
+        new ApiRoutes(router, gate).readOnly("/v1/services/:name", LOOKUP, this::service);
     }
 
     private Handler<RoutingContext> withBody(BiConsumer<RoutingContext, Buffer> handler) {
@@ -215,24 +206,16 @@ public final class DiscoveryRoutes {
                 .onFailure(context::fail);
     }
 
-    public static void get(Router router, Gate gate, String path, Handler<RoutingContext> handler) {
-        router.get(path)
-                .method(HttpMethod.HEAD)
-                .failureHandler(DiscoveryRoutes::fail)
-                .handler(ApiRequest.handler(gate::identifyLookup))
-                .handler(handler);
-        router.route(path).handler(AllowedMethods.refuse("GET, HEAD", Problem::send));
-    }
-
     private Handler<RoutingContext> ofAll(Handler<RoutingContext> handler) {
         return context -> {
             filter(context);
-            unknown.report(context, isStream(context) ? List.of("filter", TextSearch.PARAMETER) : LIST_PARAMETERS);
             Target conditions = conditionsOf(context);
             String site = conditions.site();
-            boolean linked = isSite(context, site) && lookup.directory().links().containsKey(site);
-            if (linked && isStream(context)) {
-                throw new RejectedException(400, "the stream of all services is of this site: follow single services");
+            requireSite(site);
+            if (isStream(context)
+                    && (!conditions.isWhole() || lookup.directory().links().containsKey(site))) {
+                throw new RejectedException(
+                        400, "the stream of all services has all instances of this site: follow single services");
             }
             catalog.site(site)
                     .map(ofSite -> {
@@ -244,25 +227,18 @@ public final class DiscoveryRoutes {
         };
     }
 
-    /**
-     * Refuses the name of an unknown site. A cluster without any name ignores it and returns false, because clients of earlier
-     * releases may send a parameter {@code site} of their own.
-     */
-    private boolean isSite(RoutingContext context, String site) {
+    /** A cluster without a name has no sites, so the parameter itself is wrong. */
+    private void requireSite(String site) {
         SiteDirectory sites = lookup.directory();
-        if (site.isEmpty() || sites.knows(site) || lookup.version() == null) {
-            return true;
+        if (!site.isEmpty() && !sites.knows(site) && lookup.version() != null) {
+            throw new RejectedException(sites.shown().isEmpty() ? 400 : 404, sites.unknown(site));
         }
-        if (!sites.shown().isEmpty() || !context.queryParams().contains("site")) {
-            throw new RejectedException(404, sites.unknown(site));
-        }
-        Stream<String> known = LOOKUP_PARAMETERS.stream().filter(name -> !name.equals("site"));
-        unknown.report(context, known.toList());
-        return false;
     }
 
     private void services(RoutingContext context) {
-        if (!isStream(context)) {
+        if (Parameters.flag(context, "rules")) {
+            rules(context);
+        } else if (!isStream(context)) {
             selectAll(
                     context,
                     Catalog::allOrSaved,
@@ -277,6 +253,16 @@ public final class DiscoveryRoutes {
             admitStream(context);
             PagedEventStream.open(context, catalog, limits.heartbeatMs()).onComplete(end -> streams.decrementAndGet());
         }
+    }
+
+    private void rules(RoutingContext context) {
+        if (isStream(context) || LIST.names().stream().anyMatch(context.queryParams()::contains)) {
+            throw new RejectedException(400, "the list of rules takes no other parameter, and is no event stream");
+        }
+        new RuledServices(lookup, catalog, ApiRequest.of(context))
+                .read()
+                .onSuccess(all -> send(context, lookups, all.body(), all.incomplete()))
+                .onFailure(context::fail);
     }
 
     private void streamServices(
@@ -329,10 +315,9 @@ public final class DiscoveryRoutes {
 
     private void search(RoutingContext context) {
         List<InstanceSearch> searches = Arrays.stream(InstanceSearch.By.values())
-                .flatMap(by -> context.request().params().getAll(by.parameter()).stream()
-                        .map(value -> new InstanceSearch(by, value)))
+                .flatMap(by -> context.queryParam(by.parameter()).stream().map(value -> new InstanceSearch(by, value)))
                 .toList();
-        if (searches.size() != 1 || context.request().params().size() != 1) {
+        if (searches.size() != 1) {
             throw new RejectedException(400, "give exactly one parameter: address, agent or tag");
         }
         catalog.search(searches.get(0))
@@ -442,13 +427,10 @@ public final class DiscoveryRoutes {
     }
 
     private void service(RoutingContext context) {
-        LookupRequest request = LookupRequest.of(context, LOOKUP_PARAMETERS, unknown);
+        LookupRequest request = LookupRequest.of(context, LOOKUP);
         List<Target> candidates = request.candidates();
-        if (!isSite(context, request.site())) {
-            candidates = candidates.stream()
-                    .map(one -> new Target(one.service(), one.tags(), one.zones(), one.meta(), one.port()))
-                    .toList();
-        } else if (request.site().isEmpty() && Target.selectsSubset(filter(context))) {
+        requireSite(request.site());
+        if (request.site().isEmpty() && Target.selectsSubset(filter(context))) {
             candidates = candidates.stream()
                     .map(one -> one.site().isEmpty() ? one.at(lookup.directory().own()) : one)
                     .toList();
@@ -516,7 +498,7 @@ public final class DiscoveryRoutes {
             if (request.candidates().size() == 1
                     && request.site().isEmpty()
                     && resolved.target().site().isEmpty()
-                    && !request.hasUnknownParameters()) {
+                    && request.cacheable()) {
                 CachedLookups.allow(
                         ApiRequest.of(context),
                         lookup,
@@ -646,7 +628,7 @@ public final class DiscoveryRoutes {
         }
     }
 
-    private static void fail(RoutingContext context) {
+    static void fail(RoutingContext context) {
         RequestFailures.respond(
                 context, DiscoveryErrors.ofQuery(context.failure()), AgentHandlers.MAX_BODY_BYTES, Problem::send);
     }

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.agent.api.http.ListResponses;
+import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.Problem;
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.api.http.request.ApiRequest;
@@ -14,7 +15,6 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 
 /**
  * The route {@code /v1/forecast}: what the loss of some zones would do to the services. It is never passed to a voter, because
@@ -37,15 +37,13 @@ public final class ForecastRoutes {
     }
 
     public void mountOn(Router router) {
-        DiscoveryRoutes.get(router, gate, "/v1/forecast", this::show);
+        new ApiRoutes(router, gate).readOnly("/v1/forecast", Parameters.NONE.andRepeatable(List.of(LOST)), this::show);
     }
 
     private void show(RoutingContext context) {
         List<String> lost = context.queryParam(LOST);
-        boolean known = Set.of(LOST, "token").containsAll(context.queryParams().names());
-        if (!known || lost.isEmpty() || lost.contains("") || lost.size() > ZoneForecast.MAX_ZONES) {
-            throw new RejectedException(
-                    400, "name 1 to " + ZoneForecast.MAX_ZONES + " zones and nothing else: ?lost=eu-1&lost=eu-2");
+        if (lost.isEmpty() || lost.contains("") || lost.size() > ZoneForecast.MAX_ZONES) {
+            throw new RejectedException(400, "name 1 to " + ZoneForecast.MAX_ZONES + " zones: ?lost=eu-1&lost=eu-2");
         }
         agents.withAll(context, all -> new ZoneForecast.Query(table, catalog, ApiRequest.of(context), lost).run(all))
                 .onComplete(forecast -> send(context, forecast), context::fail);

@@ -1,9 +1,8 @@
 package dev.rollcall.agent.http.discovery;
 
+import static dev.rollcall.agent.api.http.Parameters.NONE;
 import static dev.rollcall.agent.http.discovery.DiscoveryRoutes.serviceOf;
 
-import dev.rollcall.agent.api.http.AllowedMethods;
-import dev.rollcall.agent.api.http.CrossOriginFilter;
 import dev.rollcall.agent.api.http.LookupShortcut;
 import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.Problem;
@@ -14,7 +13,6 @@ import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.Permit;
-import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
 import dev.rollcall.agent.discovery.definition.ServiceConfig;
 import dev.rollcall.agent.discovery.registration.ExternalRegistrar;
@@ -22,23 +20,20 @@ import dev.rollcall.agent.discovery.registration.Registrar;
 import dev.rollcall.agent.discovery.registration.Rules;
 import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.external.ExternalServices;
+import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.OverrideChange;
-import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
-import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;
@@ -54,7 +49,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -65,12 +59,12 @@ public final class InstanceRoutes {
     private static final int MAX_BODY_BYTES = 64 << 10;
     private static final int MAX_DEFINITION_BYTES = 512 << 10;
     private static final String INSTANCE = "/v1/services/:name/instances/:id";
-
+    private static final String CHECK = INSTANCE + "/checks/:check";
+    private static final String OVERRIDE = INSTANCE + "/override";
+    private static final String EXTERNAL = "/v1/external";
     private static final String SPLIT = "/v1/services/:name/split";
     private static final String PROTECT = "/v1/services/:name/protect";
     private static final List<String> OVERRIDE_FIELDS = List.of("drain", "weight", "tags", "reason", "until", "for");
-
-    private static final List<String> FAILOVER_FIELDS = List.of("to", "below", "returnAfterSeconds", "tags", "force");
 
     private final Registrar registrar;
     private final ExternalRegistrar external;
@@ -93,82 +87,70 @@ public final class InstanceRoutes {
     }
 
     private void mountRegistration(Router router) {
-        write(router.put(INSTANCE), context -> definitions.read(context, body -> put(context, body)));
+        api(router)
+                .changeWithBody(
+                        HttpMethod.PUT,
+                        INSTANCE,
+                        Parameters.of("scope"),
+                        json(context -> definitions.read(context, body -> put(context, body))));
+    }
+
+    private ApiRoutes api(Router router) {
+        return new ApiRoutes(router, gate, InstanceRoutes::fail);
     }
 
     public void mountOn(Router router) {
+        ApiRoutes api = api(router);
         mountRegistration(router);
-        write(router.delete(INSTANCE), this::delete);
-        router.route(INSTANCE).handler(AllowedMethods.refuse("PUT, DELETE", Problem::send));
-        write(router.put(INSTANCE + "/checks/:check"), withBody(List.of("status", "output"), this::report));
-        router.route(INSTANCE + "/checks/:check").handler(AllowedMethods.refuse("PUT", Problem::send));
-        write(router.post(INSTANCE + "/override"), withBody(OVERRIDE_FIELDS, this::override));
-        write(router.delete(INSTANCE + "/override"), context -> {
-            String reason = context.request().getParam("reason", "");
-            return override(context, InstanceOverride.NONE, Set.of(Part.values()), reason);
-        });
-        router.route(INSTANCE + "/override").handler(AllowedMethods.refuse("POST, DELETE", Problem::send));
-        write(router.get(INSTANCE + "/checks"), this::checks);
-        router.route(INSTANCE + "/checks").handler(AllowedMethods.refuse("GET", Problem::send));
+        api.change(HttpMethod.DELETE, INSTANCE, NONE, json(this::delete));
+        api.refuseOthers(INSTANCE, "PUT, DELETE");
+        api.changeWithBody(HttpMethod.PUT, CHECK, NONE, withBody(List.of("status", "output"), this::report));
+        api.refuseOthers(CHECK, "PUT");
+        api.changeWithBody(HttpMethod.POST, OVERRIDE, Parameters.of("wait"), withBody(OVERRIDE_FIELDS, this::override));
+        api.change(HttpMethod.DELETE, OVERRIDE, Parameters.of("wait", "reason"), json(this::endOverride));
+        api.refuseOthers(OVERRIDE, "POST, DELETE");
+        // It writes to the store, and needs the permission for that.
+        api.change(HttpMethod.GET, INSTANCE + "/checks", NONE, json(this::checks));
+        api.refuseOthers(INSTANCE + "/checks", "GET");
 
-        write(router.put(SPLIT), withBody(List.of("split", "force"), this::split));
-        write(router.delete(SPLIT), context -> encodeSplit(rules.endSplit(permit(context), serviceOf(context))));
-        read(router.get(SPLIT), context -> encodeSplit(readRules(context)));
-        router.route(SPLIT).handler(AllowedMethods.refuse("GET, HEAD, PUT, DELETE", Problem::send));
-        mountFailover(router, "/v1/services/:name/failover", DiscoveryRoutes::serviceOf);
-        mountFailover(router, "/v1/failover", context -> Rules.DEFAULT);
-        write(router.put(PROTECT), withBody(List.of("below"), (context, body) -> protect(context, percentOf(body))));
-        write(router.delete(PROTECT), context -> protect(context, 0));
-        read(router.get(PROTECT), context -> readRules(context).map(TrafficReport::ofProtect));
-        router.route(PROTECT).handler(AllowedMethods.refuse("GET, HEAD, PUT, DELETE", Problem::send));
-        write(router.post("/v1/external"), withBody(ExternalBody.FIELDS, this::register));
-        read(router.get("/v1/external"), this::list);
-        router.route("/v1/external").handler(AllowedMethods.refuse("GET, HEAD, POST", Problem::send));
-        write(router.delete("/v1/external/:name/:id"), this::deregister);
-        router.route("/v1/external/:name/:id").handler(AllowedMethods.refuse("DELETE", Problem::send));
+        RuleHandlers of = new RuleHandlers(rules);
+        mountRule(api, SPLIT, of::split, withBody(RuleHandlers.SPLIT_FIELDS, of::setSplit), of::endSplit);
+        mountRule(api, PROTECT, of::protect, withBody(RuleHandlers.PROTECT_FIELDS, of::setProtect), of::endProtect);
+        for (String path : List.of("/v1/services/:name/failover", "/v1/failover")) {
+            mountRule(
+                    api, path, of::failover, withBody(RuleHandlers.FAILOVER_FIELDS, of::setFailover), of::endFailover);
+        }
+
+        api.changeWithBody(HttpMethod.POST, EXTERNAL, NONE, withBody(ExternalBody.FIELDS, this::register));
+        api.read(EXTERNAL, Parameters.of("service"), new ExternalList(external.services(), gate)::send);
+        api.refuseOthers(EXTERNAL, "GET, HEAD, POST");
+        api.change(HttpMethod.DELETE, EXTERNAL + "/:name/:id", NONE, json(this::deregister));
+        api.refuseOthers(EXTERNAL + "/:name/:id", "DELETE");
     }
 
-    private void mountFailover(Router router, String path, Function<RoutingContext, String> service) {
-        write(router.put(path), withBody(FAILOVER_FIELDS, (context, body) -> {
-            String name = service.apply(context);
-            return encodeFailover(rules.setFailover(permit(context), name, Failover.decode(body), body.flag("force")));
-        }));
-        write(
-                router.delete(path),
-                context -> encodeFailover(rules.setFailover(permit(context), service.apply(context), null, false)));
-        read(router.get(path), context -> {
-            String name = service.apply(context);
-            ReadScope scope = name.equals(Rules.DEFAULT) ? ReadScope.OPEN : ReadScope.of(ApiRequest.of(context));
-            return encodeFailover(scope.read(name, () -> rules.read(name)));
-        });
-        router.route(path).handler(AllowedMethods.refuse("GET, HEAD, PUT, DELETE", Problem::send));
+    private static void mountRule(
+            ApiRoutes api,
+            String path,
+            Function<RoutingContext, Future<JsonObject>> read,
+            Handler<RoutingContext> set,
+            Function<RoutingContext, Future<JsonObject>> end) {
+        api.changeWithBody(HttpMethod.PUT, path, NONE, set);
+        api.change(HttpMethod.DELETE, path, NONE, json(end));
+        api.read(path, NONE, json(read));
+        api.refuseOthers(path, "GET, HEAD, PUT, DELETE");
     }
 
-    private Future<JsonObject> encodeFailover(Future<ServiceView> service) {
-        return service.map(view -> TrafficReport.ofFailover(view, rules.table().directory()));
-    }
-
-    private void read(Route route, Function<RoutingContext, Future<JsonObject>> handler) {
-        mount(route.method(HttpMethod.HEAD), gate::identifyLookup, handler);
-    }
-
-    private void write(Route route, Function<RoutingContext, Future<JsonObject>> handler) {
-        mount(route.handler(new CrossOriginFilter(Problem::send)), gate::identifyWriter, handler);
-    }
-
-    private void mount(Route route, Consumer<ApiRequest> identify, Function<RoutingContext, Future<JsonObject>> body) {
-        route.failureHandler(InstanceRoutes::fail).handler(ApiRequest.handler(identify));
-        route.handler(
-                context -> body.apply(context).onComplete(json -> DiscoveryRoutes.json(context, json), context::fail));
+    private static Handler<RoutingContext> json(Function<RoutingContext, Future<JsonObject>> handler) {
+        return context -> handler.apply(context).onComplete(json -> DiscoveryRoutes.json(context, json), context::fail);
     }
 
     /** The body counts towards the limit of all bodies until its request has ended. */
-    private Function<RoutingContext, Future<JsonObject>> withBody(
+    private Handler<RoutingContext> withBody(
             List<String> fields, BiFunction<RoutingContext, RequestBody, Future<JsonObject>> handler) {
-        return context -> bodies.read(
+        return json(context -> bodies.read(
                 context,
                 body -> Future.succeededFuture(Buffer.buffer(body))
-                        .compose(json -> handler.apply(context, RequestBody.parse(json, fields))));
+                        .compose(json -> handler.apply(context, RequestBody.parse(json, fields)))));
     }
 
     private Future<JsonObject> put(RoutingContext context, byte[] body) {
@@ -215,9 +197,8 @@ public final class InstanceRoutes {
 
     private Future<JsonObject> report(RoutingContext context, RequestBody body) {
         String status = body.has("status") ? body.text("status") : "passing";
-        if (!List.of("passing", "warning", "critical").contains(status)
-                || context.queryParams().contains("status")) {
-            throw RequestBody.invalid("send the status in the body: passing, warning or critical");
+        if (!List.of("passing", "warning", "critical").contains(status)) {
+            throw RequestBody.invalid("status has to be passing, warning or critical");
         }
         String name = serviceOf(context);
         String id = context.pathParam("id");
@@ -258,6 +239,11 @@ public final class InstanceRoutes {
         return override(context, new InstanceOverride(parts, body.number("weight", 0), tags), ended, reason);
     }
 
+    private Future<JsonObject> endOverride(RoutingContext context) {
+        String reason = context.request().getParam("reason", "");
+        return override(context, InstanceOverride.NONE, Set.of(Part.values()), reason);
+    }
+
     private static @Nullable Instant until(RequestBody body, Instant now) {
         if (body.has("for") && body.has("until")) {
             throw RequestBody.invalid("send either for or until");
@@ -276,16 +262,34 @@ public final class InstanceRoutes {
         Permit permit = permit(context);
         OverrideChange change = new OverrideChange(set, ended, reason, permit.userOrAgent());
         boolean wait = Parameters.exactFlag(context, "wait");
-        return registrar
-                .override(permit, serviceOf(context), context.pathParam("id"), change, wait)
-                .map(changed -> withWarnings(changed, ignoredTags(set, changed)));
+        String service = serviceOf(context);
+        String id = context.pathParam("id");
+        return requireFreeTags(permit, service, id, set.tags())
+                .compose(free -> registrar.override(permit, service, id, change, wait))
+                .map(InstanceRecord::encode);
     }
 
-    private static List<String> ignoredTags(InstanceOverride set, Instance changed) {
-        return changed.details().attributes().checkTags().stream()
-                .filter(tag -> set.tags().stream().anyMatch(tag::equalsIgnoreCase))
-                .map(tag -> "a check decides the tag " + tag + ", so the override does not set it")
-                .toList();
+    /** Refuses a tag that a check of the instance decides, because an override cannot set it. */
+    private Future<Void> requireFreeTags(Permit permit, String service, String id, List<String> tags) {
+        if (tags.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        return permit.require(List.of(service))
+                .compose(owner -> rules.read(service).otherwiseEmpty())
+                .map(view -> {
+                    Stream.ofNullable(view)
+                            .flatMap(known -> known.instances().stream())
+                            .filter(one ->
+                                    one.id().equals(id) || one.registeredId().equalsIgnoreCase(id))
+                            .flatMap(one -> one.details().attributes().checkTags().stream())
+                            .filter(tag -> tags.stream().anyMatch(tag::equalsIgnoreCase))
+                            .findFirst()
+                            .ifPresent(tag -> {
+                                throw RequestBody.invalid(
+                                        "a check decides the tag " + tag + ": remove it from the override");
+                            });
+                    return null;
+                });
     }
 
     private static JsonObject withWarnings(Instance instance, List<String> warnings) {
@@ -293,68 +297,37 @@ public final class InstanceRoutes {
         return warnings.isEmpty() ? record : record.put("warnings", new JsonArray(warnings));
     }
 
-    private Future<JsonObject> split(RoutingContext context, RequestBody body) {
-        Split split = Split.decode(body.require("split").object("split"));
-        return encodeSplit(rules.set(permit(context), serviceOf(context), split, body.flag("force")));
-    }
-
-    private static int percentOf(RequestBody body) {
-        if (body.source().getValue("below") instanceof Number given
-                && given.doubleValue() == given.intValue()
-                && given.intValue() >= 1
-                && given.intValue() <= 100) {
-            return given.intValue();
-        }
-        throw RequestBody.invalid(
-                "below has to be a whole percentage from 1 to 100, as in {\"below\":50}; DELETE ends the rule");
-    }
-
-    private Future<JsonObject> protect(RoutingContext context, int percent) {
-        return rules.setProtectBelow(permit(context), serviceOf(context), percent)
-                .map(TrafficReport::ofProtect);
-    }
-
-    private Future<ServiceView> readRules(RoutingContext context) {
-        String service = serviceOf(context);
-        return ReadScope.of(ApiRequest.of(context)).read(service, () -> rules.read(service));
-    }
-
-    private static Future<JsonObject> encodeSplit(Future<ServiceView> service) {
-        return service.map(view -> new TrafficReport(view).ofSplit());
-    }
-
     private Future<JsonObject> checks(RoutingContext context) {
         String id = context.pathParam("id");
         return registrar.readChecks(permit(context), serviceOf(context), id).map(all -> JsonObject.of("checks", all));
     }
 
+    /** An unchanged definition stays as it is stored, with the parts that only Consul's API can express. */
     private Future<JsonObject> register(RoutingContext context, RequestBody body) {
+        Permit permit = permit(context);
         List<String> warnings = new ArrayList<>();
-        return external.register(permit(context), ExternalBody.parse(body, warnings::add))
+        return unchanged(permit, body)
+                .compose(same -> same.map(one -> external.services()
+                                .change(one.service(), one.id(), stored -> stored, permit.writer(one.service())))
+                        .orElseGet(() -> external.register(permit, ExternalBody.parse(body, warnings::add))))
                 .map(registered -> withWarnings(registered, warnings));
+    }
+
+    private Future<Optional<ExternalService>> unchanged(Permit permit, RequestBody body) {
+        if (!Stream.of("service", "id", "checks", "weight").allMatch(body::has)) {
+            return Future.succeededFuture(Optional.empty());
+        }
+        String service = Labels.of(body.text("service"));
+        String id = Labels.of(String.valueOf(body.source().getValue("id")));
+        return permit.require(List.of(service))
+                .compose(owner -> external.services().find(service, id))
+                .map(stored -> stored.filter(one -> ExternalBody.describes(body, one)));
     }
 
     private Future<JsonObject> deregister(RoutingContext context) {
         String service = serviceOf(context);
         return external.deregister(permit(context), service, context.pathParam("id"))
                 .map(id -> JsonObject.of("service", service, "id", id));
-    }
-
-    private Future<JsonObject> list(RoutingContext context) {
-        String service = context.request().getParam("service");
-        ExternalServices stored = external.services();
-        return (service == null ? stored.matching(one -> true) : stored.ofService(Labels.of(service)))
-                .compose(all -> ReadScope.of(ApiRequest.of(context)).filter(all, ExternalServices.Entry::service))
-                .map(readable -> readable.stream().map(InstanceRoutes::encode).toList())
-                .map(list -> JsonObject.of("instances", list));
-    }
-
-    private static JsonObject encode(ExternalServices.Entry one) {
-        JsonObject json = JsonObject.of("service", one.service(), "id", one.id())
-                .put("name", one.names().name())
-                .put("registeredId", one.names().id());
-        json.getMap().values().removeIf(""::equals);
-        return json.put("address", one.address()).put("port", one.port()).put("node", one.node());
     }
 
     static void fail(RoutingContext context) {

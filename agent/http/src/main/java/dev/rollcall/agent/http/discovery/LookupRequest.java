@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param standby whether it also asks for the standby
  * @param site the value of that parameter, in the query or in the target; empty for none
  * @param listKey is equal for requests that get the same list from a service, unless they have a filter
+ * @param cacheable whether the URI has neither a token nor a cache buster
  */
 record LookupRequest(
         String uri,
@@ -22,14 +23,13 @@ record LookupRequest(
         boolean standby,
         String site,
         String listKey,
-        boolean hasUnknownParameters) {
+        boolean cacheable) {
     private static final int MAX_KEPT_LENGTH = 128;
 
     /** A request replaces the one with the same slot. */
     private static final AtomicReferenceArray<@Nullable LookupRequest> RECENT = new AtomicReferenceArray<>(64);
 
-    /** @param known the parameters of the route. A request with others is reported each time, and not kept: it may have a token */
-    static LookupRequest of(RoutingContext context, List<String> known, UnknownParameters unknown) {
+    static LookupRequest of(RoutingContext context, Parameters known) {
         String uri = context.request().uri();
         int slot = Math.floorMod(uri.hashCode(), RECENT.length());
         LookupRequest recent = RECENT.get(slot);
@@ -49,12 +49,10 @@ record LookupRequest(
         boolean named = context.queryParams().contains("site")
                 || DiscoveryRoutes.nameOf(context).contains("site=");
         String site = named ? candidates.get(candidates.size() - 1).site() : "";
-        boolean others = !plain && !known.containsAll(context.queryParams().names());
+        boolean cacheable = known.takesAll(context);
         LookupRequest parsed =
-                new LookupRequest(uri, candidates, all, standby, site, candidates + " " + all + standby, others);
-        if (others) {
-            unknown.report(context, known);
-        } else if (uri.length() <= MAX_KEPT_LENGTH) {
+                new LookupRequest(uri, candidates, all, standby, site, candidates + " " + all + standby, cacheable);
+        if (cacheable && uri.length() <= MAX_KEPT_LENGTH) {
             RECENT.set(slot, parsed);
         }
         return parsed;

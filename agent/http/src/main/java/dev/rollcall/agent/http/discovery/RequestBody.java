@@ -25,13 +25,12 @@ final class RequestBody extends JsonReader {
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(json.encode())) {
             throw invalid("a text contains half of a surrogate pair");
         }
-        if (json.containsKey("ports") || json.containsKey("split")) {
+        if (!json.isEmpty()) {
             refuseRepeatedKeys(body);
         }
         return new RequestBody(json, fields);
     }
 
-    /** In other bodies the last value of a key counts, as in all releases. */
     private static void refuseRepeatedKeys(Buffer body) {
         try {
             YamlNode.parseBody(body.toString());

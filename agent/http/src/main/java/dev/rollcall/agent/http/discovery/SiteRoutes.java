@@ -1,5 +1,6 @@
 package dev.rollcall.agent.http.discovery;
 
+import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.ReadScope;
@@ -32,8 +33,11 @@ public record SiteRoutes(EndpointTable table, Catalog catalog, KeyValue store, G
     private static final int MAX_FAILOVERS = 1_000;
 
     public void mountOn(Router router) {
-        DiscoveryRoutes.get(
-                router, gate, "/v1/sites", context -> catalog.orVoter(ApiRequest.of(context), () -> show(context)));
+        new ApiRoutes(router, gate)
+                .readOnly(
+                        "/v1/sites",
+                        Parameters.NONE,
+                        context -> catalog.orVoter(ApiRequest.of(context), () -> show(context)));
     }
 
     private void show(RoutingContext context) {

@@ -1,11 +1,13 @@
 package dev.rollcall.agent.http.history;
 
 import dev.rollcall.agent.api.http.Bodies;
+import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.PartStream;
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.ReadScope;
+import dev.rollcall.agent.http.discovery.ApiRoutes;
 import dev.rollcall.agent.http.discovery.DiscoveryRoutes;
 import dev.rollcall.registry.history.HistoryEvent;
 import dev.rollcall.registry.history.HistoryReader;
@@ -46,8 +48,10 @@ public final class HistoryRoutes {
 
     /** Mounts all routes. */
     public void mountOn(Router router) {
-        DiscoveryRoutes.get(router, gate, "/v1/services/:name/history", this::history);
-        DiscoveryRoutes.get(router, gate, "/v1/history", this::history);
+        ApiRoutes api = new ApiRoutes(router, gate);
+        Parameters parameters = Parameters.of("instance", "since", "until", "before", "limit");
+        api.readOnly("/v1/services/:name/history", parameters, this::history);
+        api.readOnly("/v1/history", parameters, this::history);
     }
 
     private void history(RoutingContext context) {

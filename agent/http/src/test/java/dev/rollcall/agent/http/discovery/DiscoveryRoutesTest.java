@@ -87,7 +87,7 @@ class DiscoveryRoutesTest {
     }
 
     @Test
-    void selectsSubsetsAndNamesUnknownParameters() {
+    void selectsSubsets() {
         agent.start().put("orders", "o1", Status.PASSING, Map.of("k", "v"));
         agent.put("orders", "o2", Status.PASSING);
         for (String path : List.of(
@@ -95,11 +95,8 @@ class DiscoveryRoutesTest {
                 "services/orders%3Fmeta=k?all=true",
                 "instances?zone=a&meta=k")) {
             assertEquals(List.of("o1"), ids(agent.get("/v1/" + path)), path);
-            assertNull(agent.get("/v1/" + path).headers().get("X-Rollcall-Unknown-Parameters"), path);
         }
         assertEquals(List.of(), ids(agent.get("/v1/services/v2.orders?all=true")));
-        assertEquals(
-                "tags%0A", agent.get("/v1/services/orders?tags%0a=v2").headers().get("X-Rollcall-Unknown-Parameters"));
     }
 
     @Test
@@ -431,7 +428,7 @@ class DiscoveryRoutesTest {
                 404,
                 agent.send(HttpMethod.POST, "/v1/agent/drain", form, percent).status());
         assertEquals(
-                200,
+                400,
                 agent.send(HttpMethod.POST, "/v1/services/web/confirm", form, percent)
                         .status());
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.registry.fixture.Await;
@@ -107,9 +108,9 @@ class PortsAndTagsIT {
                         .formatted(host.port, PORTS, agent, agent));
         host.send("PUT /v1/services/db/instances/d1 {" + body);
         String override = " /v1/services/db/instances/d1/override";
-        assertTrue(host.send(json("POST" + override + " {'tags':['primary']}"))
-                .contains("a check decides the tag primary"));
-        host.send("DELETE" + override);
+        var refused = new Callers(null).send(Who.LOCAL, host.port, json("POST" + override + " {'tags':['primary']}"));
+        assertEquals(400, refused.statusCode());
+        assertTrue(refused.body().contains("a check decides the tag primary"));
         host.send(json("POST /v1/external {'service':'rds',") + body);
         host.command("register", "cli", "--address=127.0.0.1", "--port=1", "--check-tag=replica=" + agent + "/version");
         for (String name : List.of("db", "rds", "cli")) {

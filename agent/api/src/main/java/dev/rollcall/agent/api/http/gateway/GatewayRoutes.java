@@ -3,6 +3,7 @@ package dev.rollcall.agent.api.http.gateway;
 import dev.rollcall.agent.api.http.ClientDisconnect;
 import dev.rollcall.agent.api.http.CrossOriginFilter;
 import dev.rollcall.agent.api.http.ListResponses;
+import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.PartStream;
 import dev.rollcall.agent.api.http.body.BodyMemory;
 import dev.rollcall.agent.api.http.body.BodyReader;
@@ -34,10 +35,12 @@ import io.vertx.core.http.ServerWebSocket;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,9 +119,25 @@ public final class GatewayRoutes {
         } else if (!context.request().method().equals(HttpMethod.POST)) {
             GatewayErrors.send(context, GrpcStatus.UNIMPLEMENTED, "Method Not Allowed");
         } else if (method.rpc().isServerStreaming()) {
+            checkParameters(context, method);
             openStream(context, method, context(context.request()));
         } else {
+            checkParameters(context, method);
             call(context, method, context(context.request()));
+        }
+    }
+
+    /** All fields are in the body. etcd ignores the query, also one that is meant to limit a change. */
+    private static void checkParameters(RoutingContext context, GatewayMethod method) {
+        EtcdMethod.Kind kind = method.method().kind();
+        if (kind == EtcdMethod.Kind.WRITE || kind == EtcdMethod.Kind.WAIT) {
+            Parameters.NONE.checkChange(context);
+        } else if (context.request().query() != null) {
+            List<String> fields = method.rpc().getInputType().getFields().stream()
+                    .flatMap(field -> Stream.of(field.getName(), field.getJsonName()))
+                    .map(name -> name.toLowerCase(Locale.ROOT))
+                    .toList();
+            Parameters.NONE.refusing(fields).checkRead(context);
         }
     }
 

@@ -10,6 +10,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.WireFormat;
+import dev.rollcall.agent.base.Spelling;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import java.io.ByteArrayOutputStream;
@@ -19,12 +20,14 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Translates proto3 JSON into an encoded protobuf message, without the objects of the message. Accepts what etcd accepts:
  * field names as in the proto file or in camel case, numbers as text, names or numbers of enum values, and unknown fields.
+ * Unlike etcd, it refuses an unknown name that is misspelt or states a condition, because the request would do something else.
  * Errors have the texts of Go's {@code protojson}, which etcd returns.
  */
 record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
@@ -46,6 +49,13 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
     private static final Pattern NUMBER = Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]+)?");
     /** No valid number is longer, and long ones are slow to convert. */
     private static final int MAX_NUMBER_CHARACTERS = 100;
+
+    private static final List<String> DRY_RUN = List.of("dry_run");
+    private static final List<String> KEY_CHANGES = List.of("PutRequest", "DeleteRangeRequest");
+
+    /** What limits the change of a key in a transaction, in etcdctl or in etcd's v2 API. */
+    private static final List<String> KEY_CONDITIONS =
+            List.of("dry_run", "compare", "prefix", "recursive", "ttl", "prev_exist", "prev_value", "prev_index");
 
     private static final int MAX_DIGITS = 20;
     private static final BigInteger MAX_UINT64 = BigInteger.ONE.shiftLeft(64).subtract(BigInteger.ONE);
@@ -93,6 +103,7 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
             int name = tokenStart();
             parser.nextToken();
             if (field == null) {
+                requireHarmless(type, name);
                 parser.skipChildren();
                 continue;
             }
@@ -117,6 +128,21 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
                 seenOneofs |= oneof;
             }
             readValue(field, out, depth);
+        }
+    }
+
+    /** @param position of the name of the current field, which the message does not have */
+    private void requireHarmless(Descriptor type, int position) throws IOException {
+        if (parser.currentToken() == JsonToken.VALUE_NULL) {
+            return;
+        }
+        String name = parser.currentName();
+        String meant = Spelling.variantOf(
+                name, type.getFields().stream().map(FieldDescriptor::getName).toList());
+        List<String> conditions = KEY_CHANGES.contains(type.getName()) ? KEY_CONDITIONS : DRY_RUN;
+        if (meant != null || Spelling.variantOf(name, conditions) != null) {
+            String step = meant == null ? "remove it" : "write " + meant;
+            throw error("", position, "unknown field " + raw(position) + ": " + step);
         }
     }
 
@@ -211,8 +237,18 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
             return;
         }
         EnumValueDescriptor named = field.getEnumType().findValueByName(parser.getText());
-        if (named != null) { // unknown names are ignored like unknown fields
+        if (named != null) {
             write(field, named.getNumber(), out);
+            return;
+        }
+        List<String> names = field.getEnumType().getValues().stream()
+                .map(EnumValueDescriptor::getName)
+                .toList();
+        // The default would take its place, such as EQUAL in a comparison. Only a read may have a foreign name, as in
+        // etcd.
+        if (!field.getContainingType().getName().equals("RangeRequest")
+                || Spelling.variantOf(parser.getText(), names) != null) {
+            throw invalidValue(field);
         }
     }
 

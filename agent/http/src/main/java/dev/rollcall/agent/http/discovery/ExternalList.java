@@ -1,0 +1,68 @@
+package dev.rollcall.agent.http.discovery;
+
+import dev.rollcall.agent.api.http.PartStream;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.discovery.access.Gate;
+import dev.rollcall.agent.discovery.access.ReadScope;
+import dev.rollcall.common.text.Labels;
+import dev.rollcall.registry.external.ExternalServices;
+import dev.rollcall.registry.external.ExternalServices.Entry;
+import dev.rollcall.registry.local.ExternalService;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.ext.web.RoutingContext;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Responds to {@code GET /v1/external}. Definitions can be large, so only those of one part are in memory at a time. */
+record ExternalList(ExternalServices stored, Gate gate) {
+    private static final int PER_PART = 16;
+
+    void send(RoutingContext context) {
+        ApiRequest request = ApiRequest.of(context);
+        String service = context.request().getParam("service");
+        (service == null ? stored.matching(one -> true) : stored.ofService(Labels.of(service)))
+                .compose(all -> ReadScope.of(request).filter(all, Entry::service))
+                .compose(readable -> gate.owned(
+                                request,
+                                readable.stream().map(Entry::service).distinct().toList())
+                        .onSuccess(owned -> {
+                            DiscoveryRoutes.jsonHead(context);
+                            request.respond(() -> request.send(() -> false, new Parts(stored, readable, owned)));
+                        }))
+                .onFailure(context::fail);
+    }
+
+    private static final class Parts implements PartStream.Source {
+        private final ExternalServices stored;
+        private final List<Entry> entries;
+        private final Predicate<String> owned;
+        private int position;
+        private String separator = "";
+
+        Parts(ExternalServices stored, List<Entry> entries, Predicate<String> owned) {
+            this.stored = stored;
+            this.entries = entries;
+            this.owned = owned;
+        }
+
+        @Override
+        public Future<Void> next(PartStream stream) {
+            Buffer part = Buffer.buffer(position == 0 ? "{\"instances\":[" : "");
+            List<Entry> some = entries.subList(position, Math.min(entries.size(), position + PER_PART));
+            position += some.size();
+            Future<List<ExternalService>> read =
+                    some.isEmpty() ? Future.succeededFuture(List.of()) : stored.definitions(some);
+            return read.compose(definitions -> {
+                for (ExternalService one : definitions) {
+                    part.appendString(separator)
+                            .appendBuffer(ExternalBody.encode(one, owned.test(one.service()))
+                                    .toBuffer());
+                    separator = ",";
+                }
+                boolean last = position == entries.size();
+                return stream.write(last ? part.appendString("]}") : part, last);
+            });
+        }
+    }
+}
