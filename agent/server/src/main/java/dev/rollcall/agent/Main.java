@@ -9,6 +9,7 @@ import dev.rollcall.agent.config.LogFormat;
 import dev.rollcall.agent.config.LogLevel;
 import dev.rollcall.agent.config.flags.ConfigLoader;
 import dev.rollcall.agent.config.flags.FlagHelp;
+import dev.rollcall.agent.config.flags.Variables;
 import dev.rollcall.agent.log.Logging;
 import dev.rollcall.agent.runtime.NativeLibraries;
 import dev.rollcall.agent.runtime.UndecodedText;
@@ -84,9 +85,7 @@ public final class Main {
             if (ConfigLoader.hasAgentVariables(environment)) {
                 return agent(args);
             }
-            help();
-            ConfigLoader.unknownVariables(environment).forEach(this::report);
-            return 0;
+            return hasValidVariables() ? help() : USAGE;
         }
         String first = args.get(0);
         if (first.equals("agent")) {
@@ -104,7 +103,20 @@ public final class Main {
         if (first.equals("version") && !args.contains("--help")) {
             return version();
         }
-        return commands(args);
+        boolean onlyPrints = List.of("completion", "man").contains(first)
+                || args.stream().takeWhile(arg -> !arg.equals("--")).anyMatch(HELP::contains);
+        return onlyPrints || hasValidVariables() ? commands(args) : USAGE;
+    }
+
+    /** Reports an unknown variable, without which a command would act on the default endpoint or as another user. */
+    private boolean hasValidVariables() {
+        try {
+            Variables.checkForCommand(environment);
+            return true;
+        } catch (ConfigException e) {
+            report(e.line());
+            return false;
+        }
     }
 
     private int agent(List<String> args) {
@@ -124,7 +136,6 @@ public final class Main {
         try {
             config = ConfigLoader.load(args.toArray(String[]::new), environment);
         } catch (ConfigException e) {
-            ConfigLoader.unknownVariables(environment).forEach(this::report);
             report(e.line());
             return USAGE;
         }

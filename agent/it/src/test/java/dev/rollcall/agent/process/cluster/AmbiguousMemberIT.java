@@ -23,7 +23,7 @@ class AmbiguousMemberIT {
             Node first = cluster.node("n1");
             Node second = cluster.node("n2");
             second.process.terminate();
-            second.flags = List.of("--name=n1", "--initial-cluster=n1=" + second.peer);
+            second.flags = List.of("--name=n1");
             second.start("existing", List.of(second));
             Await.until(
                     "both have the same name",

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.process.startup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentProcess;
@@ -66,32 +65,6 @@ class HostSurroundingsIT {
                         () -> agent.log()
                                 .lines()
                                 .anyMatch(line -> line.contains(service + "/") && line.contains("wildcard address")));
-            }
-        }
-    }
-
-    @Test
-    void startsAndRestartsWithCertificatesThatNoUrlUses() throws Exception {
-        Path file = Files.writeString(directory.resolve("etcd.yaml"), """
-                data-dir: %s
-                listen-client-urls: http://127.0.0.1:2379
-                client-transport-security: {cert-file: missing.crt, key-file: missing.key}
-                peer-transport-security: {cert-file: missing.crt, key-file: missing.key, client-cert-auth: true}
-                """.formatted(directory.resolve("data")));
-        try (IsolatedNetwork network = new IsolatedNetwork(directory)) {
-            for (String name : List.of("first", "second")) {
-                try (AgentProcess agent = new AgentProcess(name, directory, List.of("--config-file=" + file))
-                        .under(network.enter(), Map.of())) {
-                    start(network, agent);
-                    assertTrue(agent.log().contains("no URL of the client port begins with https://"), agent::log);
-                    assertTrue(
-                            agent.log()
-                                    .contains(
-                                            name.equals("first")
-                                                    ? "no URL of the peer port"
-                                                    : "the peer port has no certificate"),
-                            agent::log);
-                }
             }
         }
     }

@@ -1,8 +1,10 @@
 package dev.rollcall.agent.process.startup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.registry.fixture.Await;
@@ -22,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,6 +54,33 @@ class StartErrorsIT {
         assertFails(USAGE, "--dns-listen: '8600' is not of the form address:port", "--dns-listen=8600");
         assertFails(USAGE, "--dns-domain: 'a..b' is not a domain", "--dns-domain=a..b");
         assertFails(USAGE, "--dns-recursor: 'ns1' is not the IP address", "--dns-recursor=ns1");
+    }
+
+    @Test
+    void refusesMisspeltVariableBeforeItCreatesData() {
+        try (AgentProcess agent = AgentProcess.singleVoter("n1", directory)) {
+            agent.under(List.of(), Map.of("ROLLCALL_CERT_DIR", "certs")).start();
+            assertEquals(USAGE, agent.awaitExit(), agent::log);
+            assertTrue(agent.log().contains("rename it to ROLLCALL_CERTS_DIR"), agent::log);
+        }
+        assertFalse(Files.exists(directory.resolve("n1")));
+    }
+
+    @Test
+    void commandRefusesMisspeltEndpoint() throws Exception {
+        List<String> command = new ArrayList<>(List.of("env", "ROLLCALL_ENDPOINT=127.0.0.1:1"));
+        command.addAll(AgentProcess.rollcall());
+        command.addAll(List.of("kv", "put", "k", "v"));
+        assertTrue(Program.run(USAGE, command).contains("rename it to ROLLCALL_ENDPOINTS"));
+    }
+
+    @Test
+    void refusesCertificatesBesideAFileWithPlainUrls() throws IOException {
+        Path file = Files.writeString(
+                directory.resolve("etcd.yaml"),
+                "{data-dir: '%s', listen-client-urls: '%s', listen-peer-urls: '%s'}"
+                        .formatted(directory.resolve("n1"), free(), free()));
+        assertFails(USAGE, "--certs-dir has no effect", "--config-file=" + file, "--certs-dir=" + directory);
     }
 
     @Test

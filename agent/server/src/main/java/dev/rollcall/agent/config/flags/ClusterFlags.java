@@ -148,6 +148,10 @@ record ClusterFlags(Settings settings, String name, List<String> join) {
             }
             return time;
         });
+        if (count == 0) {
+            settings.refuseIfAsked(
+                    Flag.REPLACE_DEAD_AFTER, "has no effect while no voter is replaced: add --voters 3, or remove it");
+        }
         return new MemberConfig.Voters(count, replaceDeadAfter);
     }
 

@@ -50,7 +50,7 @@ record ConfigFile(Path file, Settings settings) {
             String section = SECTIONS.get(entry.key());
             boolean known =
                     section != null || Settings.flag(entry.key()) != null || EtcdFlags.named(entry.key()) != null;
-            if (!known && entry.isTemplate()) {
+            if (!known && entry.isTemplate() && Settings.nearest(entry.key()) == null) {
                 continue;
             }
             if (section != null && entry.value() instanceof YamlNode.Mapping keys) {

@@ -37,11 +37,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the {@link AgentConfig} from command-line flags and environment variables. Flags take precedence over {@code
- * ROLLCALL_*}, and those over {@code ETCD_*}. Contradicting flags are errors.
+ * ROLLCALL_*}, and those over {@code ETCD_*}. A setting that cannot take effect is an error.
  */
 public final class ConfigLoader {
     private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
-    static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(100);
+    private static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(100);
 
     private final Settings settings;
     private final Map<String, String> environment;
@@ -62,25 +62,12 @@ public final class ConfigLoader {
      * @throws ConfigException if the configuration is invalid; the process then exits with code 2
      */
     public static AgentConfig load(String[] args, Map<String, String> environment) throws ConfigException {
-        Settings settings = Settings.read(List.of(args), environment);
-        try {
-            return new ConfigLoader(settings, environment).load();
-        } catch (ConfigException e) {
-            if (!settings.keepLastOfRepeatedLists(e)) {
-                throw e;
-            }
-            return new ConfigLoader(settings, environment).load();
-        }
+        return new ConfigLoader(Settings.read(List.of(args), environment), environment).load();
     }
 
     /** Whether the environment sets any agent flag, so that a start without arguments runs an agent. */
     public static boolean hasAgentVariables(Map<String, String> environment) {
         return Settings.setsAnyFlag(TextFile.variables(environment));
-    }
-
-    /** Warnings about misspelt variables, for a process that ends before an agent logs them. */
-    public static List<String> unknownVariables(Map<String, String> environment) {
-        return UnknownVariables.warnings(TextFile.variables(environment));
     }
 
     private AgentConfig load() throws ConfigException {
@@ -94,7 +81,7 @@ public final class ConfigLoader {
         List<UnixSocketUrl> sockets = Settings.parse(listenClient, List.of(), UnixSocketUrl::parseAll);
         HttpUrl defaultUrl = new HttpUrl("localhost", 2379, settings.has(Flag.CERTS_DIR));
         List<HttpUrl> listen = Settings.parse(listenClient, List.of(defaultUrl), ConfigLoader::tcpUrls);
-        List<HttpUrl> advertise = advertiseClientUrls(listen);
+        List<HttpUrl> advertise = advertiseClientUrls(listen, sockets);
         List<HttpUrl> http = additionalListenUrls(Flag.LISTEN_CLIENT_HTTP_URLS, listen);
         List<HttpUrl> taken = Stream.concat(listen.stream(), http.stream()).toList();
         List<HttpUrl> metrics = additionalListenUrls(Flag.LISTEN_METRICS_URLS, taken);
@@ -111,17 +98,6 @@ public final class ConfigLoader {
         ServicesFile.Source source =
                 new ServiceFlags(settings, defaultAddress(advertise), zone, warnings).source(agentId, node());
         ServiceSource.Configured configured = source.load(warnings);
-        if (configured.services().stream().anyMatch(service -> service.address() == null)) {
-            warnOfDetectedAddress(role, advertise, cluster);
-        }
-        if (role == ConfiguredRole.VOTER && settings.bool(Flag.HOLD_USED_ONLY, false)) {
-            warnings.add("--hold-used-only has no effect: a voter holds all services");
-        }
-        if (!http.isEmpty() && !listen.isEmpty()) {
-            warnings.add(
-                    "--listen-client-urls serve gRPC only because of --listen-client-http-urls: send lookups and probes"
-                            + " to " + http.get(0) + ", or remove that flag");
-        }
         return new AgentConfig(
                 new AgentConfig.Identity(role, name, agentId, hostName),
                 new AgentConfig.Storage(
@@ -136,7 +112,7 @@ public final class ConfigLoader {
                 List.copyOf(settings.files()));
     }
 
-    /** Releases 8a8d120 and 7571685 keep the carriage return of an env file in the name of the directory that they create. */
+    /** Stored form: 8a8d120 and 7571685 keep the carriage return of an env file in the name of the directory that they create. */
     private Path dataDir(String name) throws ConfigException {
         Path directory = Path.of(settings.value(Flag.DATA_DIR, name + ".rollcall", ConfigLoader::path));
         Settings.Setting given = settings.get(Flag.DATA_DIR);
@@ -185,17 +161,29 @@ public final class ConfigLoader {
                 configured.services(),
                 source,
                 settings.duration(Flag.DRAIN_DELAY, Duration.ofSeconds(3)),
-                settings.has(Flag.PID_FILE) ? settings.value(Flag.PID_FILE, Path.of(""), Path::of) : null,
+                settings.has(Flag.PID_FILE) ? settings.value(Flag.PID_FILE, Path.of(""), ConfigLoader::pidFile) : null,
                 settings.value(Flag.STATUS_NOTE, "", text -> text),
                 settings.bool(Flag.CATALOG, true),
                 settings.value(Flag.DATACENTER, "", this::datacenter),
                 zone,
                 settings.value(Flag.PROTECTION, Protection.ON, DiscoveryFlags::protection),
                 settings.bool(Flag.ENABLE_SCRIPT_CHECKS, false),
-                DnsFlags.read(settings, zone, warnings),
+                DnsFlags.read(settings, zone),
                 settings.value(Flag.HOLD_SERVICES, Set.of(), ConfigLoader::serviceNames),
                 settings.bool(Flag.HOLD_USED_ONLY, false),
                 configured.node());
+    }
+
+    private static Path pidFile(String text) throws ConfigException {
+        Path file = Path.of(text);
+        Path directory = file.toAbsolutePath().getParent();
+        if (directory == null
+                || !Files.isDirectory(directory)
+                || !Files.isWritable(directory)
+                || (Files.exists(file) && !Files.isRegularFile(file))) {
+            throw new ConfigException("cannot write '" + text + "': name a regular file in a writable directory");
+        }
+        return file;
     }
 
     /** Accepts Consul's {@code key:value}, and {@code key=value} as other flags do. */
@@ -225,10 +213,9 @@ public final class ConfigLoader {
     private static Set<String> serviceNames(String text) throws ConfigException {
         List<String> names = Values.list(text);
         for (String name : names) {
-            // A longer name matches no service, but releases accept it.
-            if (!Labels.isName(name.substring(0, Math.min(name.length(), Labels.MAX_NAME_LENGTH)))) {
-                throw new ConfigException(
-                        "service name '" + name + "' is not valid: use letters, digits and _ . : @ -");
+            if (!Labels.isName(name)) {
+                throw new ConfigException("service name '" + name + "' is not valid: use at most "
+                        + Labels.MAX_NAME_LENGTH + " of letters, digits and _ . : @ -");
             }
         }
         return Set.copyOf(names.stream().map(Labels::of).toList());
@@ -259,24 +246,15 @@ public final class ConfigLoader {
             throw new ConfigException(
                     "--role voter and --join contradict each other: --join makes a client, --initial-cluster a voter");
         }
-        if (role == ConfiguredRole.CLIENT) {
-            for (Map.Entry<Flag, Settings.Setting> given : settings.given().entrySet()) {
-                refuseOnClient(given.getKey(), given.getValue());
+        if (role == ConfiguredRole.VOTER) {
+            settings.refuseIfAsked(Flag.HOLD_USED_ONLY, "is for client agents: a voter holds all services; remove it");
+        }
+        for (Flag flag : Flag.values()) {
+            if (role == ConfiguredRole.CLIENT && flag.voterOnly()) {
+                settings.refuseIfAsked(flag, "contradicts --join: a client agent has no store; drop one of the two");
             }
         }
         return role;
-    }
-
-    /** Refuses voter flags on a client. Variables are only ignored, since all containers of a pod may share them. */
-    private void refuseOnClient(Flag flag, Settings.Setting given) throws ConfigException {
-        if (!flag.voterOnly()) {
-            return;
-        }
-        if (given.onStartLine() && !DeprecatedFlags.isIgnoredOnClient(flag, given)) {
-            throw new ConfigException(
-                    given.origin() + " contradicts --join: a client agent has no store; drop one of the two");
-        }
-        warnings.add(given.origin() + " is ignored: a client agent has no store");
     }
 
     private static String name(String text) throws ConfigException {
@@ -308,19 +286,20 @@ public final class ConfigLoader {
         return onlySockets ? List.of() : Values.urls(String.join(",", urls));
     }
 
-    private List<HttpUrl> advertiseClientUrls(List<HttpUrl> listen) throws ConfigException {
+    /** etcd requires this flag, so command lines often repeat a wildcard or a socket in it. Those mean the default. */
+    private List<HttpUrl> advertiseClientUrls(List<HttpUrl> listen, List<UnixSocketUrl> sockets)
+            throws ConfigException {
         Settings.Setting given = settings.get(Flag.ADVERTISE_CLIENT_URLS);
         if (given != null) {
             List<HttpUrl> urls = Settings.parse(given, listen, ConfigLoader::tcpUrls);
-            if (!Settings.parse(given, List.of(), UnixSocketUrl::parseAll).isEmpty()) {
-                warnings.add(given.origin() + ": unix sockets are not advertised: other hosts cannot reach them");
-            }
-            for (HttpUrl url : urls) {
-                if (!isReachable(url)) {
-                    warnings.add(
-                            given.origin() + ": '" + url + "' is not advertised, because other hosts cannot reach it:"
-                                    + " use a name or address of this machine and a port");
-                }
+            List<Object> unusable = new ArrayList<>(Settings.parse(given, List.of(), UnixSocketUrl::parseAll));
+            unusable.removeAll(sockets);
+            urls.stream()
+                    .filter(url -> !isReachable(url) && listen.stream().noneMatch(own -> own.port() == url.port()))
+                    .forEach(unusable::add);
+            if (!unusable.isEmpty()) {
+                throw given.wrong("other hosts cannot reach '" + unusable.get(0)
+                        + "': use a name or address of this machine and a port");
             }
             return urls.stream().filter(ConfigLoader::isReachable).toList();
         }
@@ -334,15 +313,13 @@ public final class ConfigLoader {
         return !url.wildcard() && url.port() != 0;
     }
 
-    /** Ignores a flag with a port that is used twice: Vert.x would distribute its connections over both servers. */
+    /** Refuses a port that is used twice: Vert.x would distribute its connections over both servers. */
     private List<HttpUrl> additionalListenUrls(Flag flag, List<HttpUrl> taken) throws ConfigException {
         Settings.Setting given = settings.get(flag);
         List<HttpUrl> urls = Settings.parse(given, List.of(), Values::urls);
         for (HttpUrl url : urls) {
             if (given != null && url.port() != 0 && taken.stream().anyMatch(url::isSameAddress)) {
-                warnings.add(given.origin() + " is ignored: " + url
-                        + " is already used by another --listen flag; choose another port");
-                return List.of();
+                throw given.wrong(url + " is already used by another --listen flag: choose another port");
             }
         }
         return urls;
@@ -355,25 +332,7 @@ public final class ConfigLoader {
         return HostAddress.isLoopback(host) ? null : host;
     }
 
-    /** Warns if services get another address than the host of the client URL, which release 8a8d120 gives them. */
-    private void warnOfDetectedAddress(ConfiguredRole role, List<HttpUrl> advertise, AgentConfig.Cluster cluster) {
-        boolean fromUrl = role == ConfiguredRole.VOTER || settings.has(Flag.ADVERTISE_CLIENT_URLS);
-        if (!fromUrl || advertise.isEmpty()) {
-            return;
-        }
-        String host = advertise.get(0).host();
-        String peerHost = cluster.bootstrap().initialAdvertisePeerUrls().stream()
-                .map(HttpUrl::host)
-                .filter(each -> !HostAddress.isLoopback(each))
-                .findFirst()
-                .orElse(host);
-        if (role != ConfiguredRole.VOTER || !host.equals(peerHost)) {
-            warnings.add("services without an address get the address at which the members reach this host, not " + host
-                    + " of the client URL: to choose one, set --service-address, or 'address' in the services file");
-        }
-    }
-
-    /** Reduces a request size that the peer protocol or the heap of a voter does not allow. */
+    /** Refuses a request size that the peer protocol or the heap of a voter does not allow. */
     private int maxRequestBytes(ConfiguredRole role) throws ConfigException {
         Settings.Setting given = settings.get(Flag.MAX_REQUEST_BYTES);
         int requested = settings.number(Flag.MAX_REQUEST_BYTES, 1_572_864, 1, 1 << 30);
@@ -382,11 +341,9 @@ public final class ConfigLoader {
         if (given == null || requested <= largest) {
             return requested;
         }
-        warnings.add(given.origin() + " " + requested + " is reduced to " + largest
-                + (largest == heap
-                        ? ", the most that this heap (-Xmx) allows: set that value or increase the heap"
-                        : ", the most that members can replicate: set that value"));
-        return largest;
+        throw given.wrong(requested + " is more than "
+                + (largest == heap ? "this heap (-Xmx) allows: increase the heap, or" : "members can replicate:")
+                + " set at most " + largest);
     }
 
     private AgentConfig.Limits limits(ConfiguredRole role, int electionMs) throws ConfigException {
@@ -435,7 +392,9 @@ public final class ConfigLoader {
     }
 
     private static List<String> logOutputs(String text) throws ConfigException {
-        Values.Reader<String> output = name -> name.equals("default") ? "stderr" : name;
+        // Both are values of etcd. systemd sends stderr to the journal.
+        Values.Reader<String> output =
+                name -> name.equals("default") || name.equals("systemd/journal") ? "stderr" : name;
         List<String> outputs = Settings.list(text, output, "no output given: expected stderr, stdout or a file");
         return outputs.stream().distinct().toList();
     }

@@ -8,6 +8,7 @@ import dev.rollcall.agent.tls.TlsCredentials;
 import dev.rollcall.agent.tls.TlsSettings;
 import dev.rollcall.registry.table.Protection;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,10 @@ final class DiscoveryFlags {
         Settings.Setting endpoints = settings.get(Flag.DISCOVERY_ENDPOINTS);
         Settings.Setting token = settings.get(Flag.DISCOVERY_TOKEN);
         if (endpoints == null && token == null) {
+            for (Flag flag : EnumSet.range(Flag.DISCOVERY_CACERT, Flag.DISCOVERY_PASSWORD)) {
+                settings.refuseIfAsked(
+                        flag, "has no effect without --discovery-endpoints: add that flag, or remove this one");
+            }
             return null;
         }
         if (endpoints == null || token == null) {
@@ -44,6 +49,11 @@ final class DiscoveryFlags {
             throw endpoints.wrong("has no URL");
         }
         boolean tls = urls.stream().anyMatch(url -> url.startsWith("https://"));
+        if (!tls) {
+            for (Flag flag : EnumSet.range(Flag.DISCOVERY_CACERT, Flag.DISCOVERY_INSECURE_TRANSPORT)) {
+                settings.refuseIfAsked(flag, "asks for TLS: write https:// in --discovery-endpoints");
+            }
+        }
         return new AgentConfig.DiscoveryService(
                 urls, token.value(), tls ? credentials(settings, skipVerification) : null, user(settings));
     }
@@ -65,6 +75,7 @@ final class DiscoveryFlags {
         String user = settings.value(Flag.DISCOVERY_USER, "", text -> text);
         String password = settings.value(Flag.DISCOVERY_PASSWORD, "", text -> text);
         if (user.isEmpty()) {
+            settings.refuseIfAsked(Flag.DISCOVERY_PASSWORD, "needs a user: add --discovery-user");
             return null;
         }
         int colon = user.indexOf(':');

@@ -14,7 +14,6 @@ import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -34,27 +33,24 @@ final class DnsFlags {
     private DnsFlags() {}
 
     /** @param zone zone of the agent; empty for none */
-    static DnsConfig read(Settings settings, String zone, List<String> warnings) throws ConfigException {
+    static DnsConfig read(Settings settings, String zone) throws ConfigException {
         List<HostPort> listen = settings.value(Flag.DNS_LISTEN, List.of(), DnsFlags::addresses);
         String domain = settings.value(Flag.DNS_DOMAIN, DnsZone.DEFAULT_DOMAIN, DnsFlags::domain);
         int ttl = settings.value(Flag.DNS_TTL, 0, DnsFlags::ttl);
-        List<HostPort> recursors = servers(settings.get(Flag.DNS_RECURSOR), listen, warnings);
+        List<HostPort> recursors = servers(settings.get(Flag.DNS_RECURSOR), listen);
         DnsBalance balance = settings.value(Flag.DNS_BALANCE, DnsBalance.ROUND_ROBIN, text -> balance(text, zone));
-        List<HostPort> fallbacks = servers(settings.get(Flag.DNS_FALLBACK), listen, warnings);
+        List<HostPort> fallbacks = servers(settings.get(Flag.DNS_FALLBACK), listen);
         return new DnsConfig(listen, domain, ttl, recursors, balance, fallbacks);
     }
 
-    private static List<HostPort> servers(
-            Settings.@Nullable Setting setting, List<HostPort> listen, List<String> warnings) throws ConfigException {
+    private static List<HostPort> servers(Settings.@Nullable Setting setting, List<HostPort> listen)
+            throws ConfigException {
         Values.Reader<List<HostPort>> reader =
                 text -> Settings.list(text, DnsFlags::recursor, "no name server given: expected an IP address");
-        List<HostPort> servers = new ArrayList<>();
-        for (HostPort server : Settings.parse(setting, List.<HostPort>of(), reader)) {
+        List<HostPort> servers = Settings.parse(setting, List.of(), reader);
+        for (HostPort server : servers) {
             if (setting != null && listen.stream().anyMatch(own -> receives(own, server))) {
-                warnings.add(setting.origin() + ": " + server
-                        + " is ignored, because it is the --dns-listen address of this agent: use another name server");
-            } else {
-                servers.add(server);
+                throw setting.wrong(server + " is the --dns-listen address of this agent: use another name server");
             }
         }
         return servers;

@@ -1,98 +1,119 @@
 package dev.rollcall.agent.config.flags;
 
+import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.agent.base.Values;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Flags of etcd that an agent does not implement. They are ignored with a warning, except those that would make the agent
- * join another cluster or start less secure than requested. A flag that a release has accepted is never refused. Names and defaults: etcd v3.4 to v3.7, {@code server/etcdmain/config.go} and {@code
- * server/embed/config.go}.
+ * Flags of etcd that an agent does not implement. Those that only tune or observe etcd are accepted. Those that ask for a
+ * feature, a protection or a limit are refused. Names and defaults: etcd v3.4 to v3.7, {@code server/etcdmain/config.go} and
+ * {@code server/embed/config.go}.
  */
 final class EtcdFlags {
-    private static final String DISCOVERY = "is not supported: use --initial-cluster or --discovery-endpoints";
-    private static final String OLD_API = "etcd's v2 API is not served; use the v3 API";
+    private static final String ANY = ".*";
+    private static final String COMPARE = "remove it, and let 'rollcall doctor' compare the data of the members";
+    private static final String LEASES = "remove it; a new leader renews all leases, as by default in etcd";
 
     /**
      * A flag of etcd that an agent does not implement.
      *
      * @param name name without dashes
      * @param bool whether the flag takes no separate value
-     * @param harmless values that request what an agent does anyway
-     * @param refusal reason to refuse the flag; null if it is ignored
-     * @param instead what happens instead of what an ignored flag requests; null if clients and operators notice no difference
+     * @param accepted regular expression for the values that change no result
+     * @param step what to do about any other value; null if there is no such value
      */
     record UnsupportedFlag(
             String name,
             boolean bool,
-            Set<String> harmless,
-            @Nullable String refusal,
-            @Nullable String instead) {}
+            String accepted,
+            @Nullable String step) {
+        /** Refuses a value that asks for something that an agent does not do. */
+        void check(String origin, String value) throws ConfigException {
+            if (value.isBlank()) {
+                return;
+            }
+            Settings.Setting setting = new Settings.Setting(List.of(value), origin);
+            String read = bool ? setting.parse(value, Values::bool).toString() : value.strip();
+            if (step != null && !read.matches(accepted)) {
+                throw new ConfigException(origin + " is not supported: " + step);
+            }
+        }
+    }
 
     /** Former names of flags that an agent implements. */
     static final Map<String, Flag> RENAMED = Map.of(
             "log-output", Flag.LOG_OUTPUTS,
+            "experimental-max-learners", Flag.MAX_LEARNERS,
             "experimental-snapshot-catchup-entries", Flag.SNAPSHOT_CATCHUP_ENTRIES,
             "experimental-snapshot-catch-up-entries", Flag.SNAPSHOT_CATCHUP_ENTRIES,
             "experimental-watch-progress-notify-interval", Flag.WATCH_PROGRESS_NOTIFY_INTERVAL,
             "experimental-peer-skip-client-san-verification", Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION);
 
-    /** Flags of etcd 3.3, with their successors. They are accepted with an empty value, and their variables are ignored. */
-    static final Map<String, Flag> REPLACED =
-            Map.of("ca-file", Flag.TRUSTED_CA_FILE, "peer-ca-file", Flag.PEER_TRUSTED_CA_FILE);
-
     private static final Map<String, UnsupportedFlag> BY_NAME = new TreeMap<>();
 
     static {
-        // Storage and consistency checks.
-        ignore("max-snapshots max-wals backend-bbolt-freelist-type backend-batch-interval backend-batch-limit"
-                + " corrupt-check-time compact-hash-check-time compaction-batch-limit compaction-sleep-interval"
-                + " downgrade-check-time bootstrap-defrag-threshold-megabytes v2-deprecation feature-gates"
-                + " experimental-backend-bbolt-freelist-type experimental-corrupt-check-time"
-                + " experimental-compact-hash-check-time experimental-compaction-batch-limit"
-                + " experimental-compaction-sleep-interval experimental-downgrade-check-time"
-                + " experimental-bootstrap-defrag-threshold-megabytes");
-        ignoreBool(
-                "false",
-                "unsafe-no-fsync memory-mlock experimental-initial-corrupt-check"
-                        + " experimental-compact-hash-check-enabled experimental-enable-lease-checkpoint"
-                        + " experimental-enable-lease-checkpoint-persist experimental-memory-mlock"
+        // Storage. An agent always stops when it finds a damaged file.
+        accept(
+                false,
+                "max-snapshots max-wals backend-bbolt-freelist-type backend-batch-interval backend-batch-limit"
+                        + " compact-hash-check-time compaction-batch-limit compaction-sleep-interval"
+                        + " downgrade-check-time bootstrap-defrag-threshold-megabytes v2-deprecation"
+                        + " experimental-backend-bbolt-freelist-type"
+                        + " experimental-compact-hash-check-time experimental-compaction-batch-limit"
+                        + " experimental-compaction-sleep-interval experimental-downgrade-check-time"
+                        + " experimental-bootstrap-defrag-threshold-megabytes");
+        accept(
+                true,
+                "unsafe-no-fsync experimental-initial-corrupt-check"
                         + " experimental-txn-mode-write-with-shared-buffer experimental-stop-grpc-service-on-defrag"
                         + " stop-grpc-service-on-defrag");
-        // Connections.
-        ignore("raft-read-timeout raft-write-timeout cors");
-        ignoreBool("false", "socket-reuse-port socket-reuse-address enable-grpc-gateway");
+        // Connections and elections.
+        accept(false, "raft-read-timeout raft-write-timeout");
+        accept(true, "socket-reuse-port socket-reuse-address pre-vote initial-election-tick-advance");
         // Logs, metrics and traces.
-        ignore("log-package-levels warning-apply-duration"
-                + " warning-unary-request-duration distributed-tracing-address distributed-tracing-service-name"
-                + " distributed-tracing-instance-id distributed-tracing-sampling-rate"
-                + " experimental-warning-apply-duration experimental-warning-unary-request-duration"
-                + " experimental-distributed-tracing-address experimental-distributed-tracing-service-name"
-                + " experimental-distributed-tracing-instance-id experimental-distributed-tracing-sampling-rate");
-        ignoreBool("false", "enable-pprof debug enable-distributed-tracing experimental-enable-distributed-tracing");
-        add(null, false, "logger", "zap");
-        add(null, false, "metrics", "basic");
-        // Always on in an agent.
-        ignoreBool("true", "pre-vote initial-election-tick-advance");
+        accept(
+                false,
+                "logger metrics log-package-levels warning-apply-duration"
+                        + " warning-unary-request-duration distributed-tracing-address distributed-tracing-service-name"
+                        + " distributed-tracing-instance-id distributed-tracing-sampling-rate"
+                        + " experimental-warning-apply-duration experimental-warning-unary-request-duration"
+                        + " experimental-distributed-tracing-address experimental-distributed-tracing-service-name"
+                        + " experimental-distributed-tracing-instance-id experimental-distributed-tracing-sampling-rate");
+        accept(true, "enable-pprof debug enable-distributed-tracing experimental-enable-distributed-tracing");
         // Timeouts of discovery, and options of the v2 proxy and log rotation.
-        ignore("discovery-dial-timeout"
-                + " discovery-request-timeout discovery-keepalive-time discovery-keepalive-timeout proxy-failure-wait"
-                + " proxy-refresh-interval proxy-dial-timeout proxy-write-timeout proxy-read-timeout"
-                + " log-rotation-config-json");
-        add(null, false, "discovery-fallback", "proxy", "exit");
+        accept(
+                false,
+                "discovery-fallback discovery-dial-timeout"
+                        + " discovery-request-timeout discovery-keepalive-time discovery-keepalive-timeout proxy-failure-wait"
+                        + " proxy-refresh-interval proxy-dial-timeout proxy-write-timeout proxy-read-timeout"
+                        + " log-rotation-config-json");
 
-        names("discovery discovery-srv discovery-srv-name discovery-proxy")
-                .forEach(name -> add(DISCOVERY, false, name));
-        REPLACED.forEach((name, successor) -> add("is not supported: use --" + successor.flag(), false, name));
-
-        explain("the log is in --data-dir", false, "wal-dir");
-        explain("log files are not rotated; use logrotate", true, "enable-log-rotation", "false");
-        explain(OLD_API, true, "enable-v2", "false");
-        explain(OLD_API, false, "experimental-enable-v2v3");
-        explain("the agent is no v2 proxy; use --join to start a forwarding agent", false, "proxy", "off");
-        explain("the limit is that of --max-learners", false, "experimental-max-learners");
+        add(
+                false,
+                "discovery discovery-srv discovery-srv-name discovery-proxy",
+                "",
+                "use --initial-cluster or --discovery-endpoints");
+        add(false, "ca-file", "", "use --trusted-ca-file");
+        add(false, "peer-ca-file", "", "use --peer-trusted-ca-file");
+        add(false, "proxy", "off", "use --join for an agent that forwards requests");
+        add(false, "wal-dir", "", "remove it; the log is in --data-dir");
+        add(false, "cors", "\\*", "remove it; web pages of other origins are always refused");
+        add(true, "enable-v2", "false", "remove it, and use the v3 API");
+        add(false, "experimental-enable-v2v3", "", "remove it, and use the v3 API");
+        add(true, "enable-grpc-gateway", "true", "remove it; /v3 is always served, with the permissions of gRPC");
+        add(true, "enable-log-rotation", "false", "remove it, and use logrotate");
+        add(true, "memory-mlock experimental-memory-mlock", "false", "remove it, and turn off swap for the agent");
+        add(false, "corrupt-check-time experimental-corrupt-check-time", "[0hms]+", COMPARE);
+        add(true, "experimental-compact-hash-check-enabled", "false", COMPARE);
+        add(true, "experimental-enable-lease-checkpoint experimental-enable-lease-checkpoint-persist", "false", LEASES);
+        add(
+                false,
+                "feature-gates",
+                "(?i)(?!.*(CompactHashCheck|LeaseCheckpoint\\w*)\\s*=\\s*[t1]).*",
+                "remove its gates CompactHashCheck, LeaseCheckpoint and LeaseCheckpointPersist");
     }
 
     private EtcdFlags() {}
@@ -107,23 +128,13 @@ final class EtcdFlags {
         return List.copyOf(BY_NAME.values());
     }
 
-    private static List<String> names(String names) {
-        return List.of(names.split(" ", -1));
+    private static void accept(boolean bool, String names) {
+        add(bool, names, ANY, null);
     }
 
-    private static void ignore(String names) {
-        names(names).forEach(name -> add(null, false, name));
-    }
-
-    private static void ignoreBool(String harmless, String names) {
-        names(names).forEach(name -> add(null, true, name, harmless));
-    }
-
-    private static void add(@Nullable String refusal, boolean bool, String name, String... harmless) {
-        BY_NAME.put(name, new UnsupportedFlag(name, bool, Set.of(harmless), refusal, null));
-    }
-
-    private static void explain(String instead, boolean bool, String name, String... harmless) {
-        BY_NAME.put(name, new UnsupportedFlag(name, bool, Set.of(harmless), null, instead));
+    private static void add(boolean bool, String names, String accepted, @Nullable String step) {
+        for (String name : names.split(" ", -1)) {
+            BY_NAME.put(name, new UnsupportedFlag(name, bool, accepted, step));
+        }
     }
 }

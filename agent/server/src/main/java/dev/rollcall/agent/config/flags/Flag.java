@@ -21,7 +21,7 @@ public enum Flag {
             Section.AGENT,
             "FILE",
             "",
-            "Configuration file in etcd's YAML format. All other flags and variables are ignored."),
+            "Configuration file in etcd's YAML format. Flags and variables apply beside it."),
     ROLE(
             Section.AGENT,
             "voter|client|auto",
@@ -163,7 +163,11 @@ public enum Flag {
             "Name servers for names inside --dns-domain that are unknown here, such as the Consul that you move from.",
             Trait.OURS),
 
-    LISTEN_PEER_URLS(Section.VOTER, "URL,..", "this member's peer URLs", "URLs to listen on for peer traffic."),
+    LISTEN_PEER_URLS(
+            Section.VOTER,
+            "URL,..",
+            "the addresses of this member's peer URLs",
+            "URLs to listen on for peer traffic. Needed behind NAT."),
     INITIAL_ADVERTISE_PEER_URLS(
             Section.VOTER,
             "URL,..",
@@ -303,13 +307,13 @@ public enum Flag {
     TRUSTED_CA_FILE(
             Section.TLS,
             "FILE",
-            "the system's CA certificates",
+            "",
             "CA certificates that client certificates are verified with. If set, clients need a certificate."),
     CLIENT_CERT_AUTH(
             Section.TLS,
             "",
             "false",
-            "Clients need a certificate. With authentication, its common name is the name of the user.",
+            "Clients need a certificate of --trusted-ca-file. With authentication, its common name is the name of the user.",
             Trait.SWITCH),
     CLIENT_CERT_ALLOWED_CN(
             Section.TLS, "NAME,..", "", "Common names of client certificates that are accepted.", Trait.OURS),
@@ -347,7 +351,12 @@ public enum Flag {
             "CA certificates that other members are verified with. If set, connecting members need a certificate.",
             Trait.VOTER),
     PEER_CLIENT_CERT_AUTH(
-            Section.TLS, "", "false", "Connecting members need a certificate.", Trait.VOTER, Trait.SWITCH),
+            Section.TLS,
+            "",
+            "false",
+            "Connecting members need a certificate of --peer-trusted-ca-file.",
+            Trait.VOTER,
+            Trait.SWITCH),
     PEER_CERT_ALLOWED_CN(
             Section.TLS, "NAME,..", "", "Common names of members' certificates that are accepted.", Trait.VOTER),
     PEER_CERT_ALLOWED_HOSTNAME(
@@ -391,7 +400,7 @@ public enum Flag {
             Section.LIMITS,
             "BYTES",
             "1572864",
-            "Maximum size of a client request. A value that is too large for the heap of a voter is reduced with a warning."),
+            "Maximum size of a client request. At most 127 MiB, and less than 1/16 of a voter's heap."),
     MAX_CONCURRENT_STREAMS(
             Section.LIMITS, "N", "20000", "Maximum number of concurrent gRPC streams per client connection."),
     GRPC_KEEPALIVE_MIN_TIME(

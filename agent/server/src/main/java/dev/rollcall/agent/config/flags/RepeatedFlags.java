@@ -4,52 +4,51 @@ import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.base.Values;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 
-/** Combines the values of a flag that is given more than once, and warns of values that do not count. */
+/** Combines the values of a flag that is given more than once. */
 final class RepeatedFlags {
-    static final String ONLY_LAST = " is repeated, and only its last value counts: remove the others";
-
     private RepeatedFlags() {}
 
-    /** Returns the setting that results from both. */
-    static Settings.Setting combine(
-            Flag flag, Settings.Setting first, Settings.Setting next, Collection<String> warnings) {
+    /**
+     * Returns the setting that results from both. Lists are joined, and a later number, name or switch overrides an earlier one.
+     *
+     * @throws ConfigException if the operator may expect both values to apply, and only one can
+     */
+    static Settings.Setting combine(Flag flag, Settings.Setting first, Settings.Setting next) throws ConfigException {
         List<String> values = new ArrayList<>();
+        boolean both = !first.value().isBlank() && !next.value().isBlank();
         if (flag.repeated()) {
             values.addAll(first.values());
             values.addAll(next.values());
-            if (flag == Flag.CHECK) {
-                warnings.add(next.origin() + " is repeated, and all of its checks have to pass:"
-                        + " to run only the last one, remove the others");
-            }
-        } else if (flag.list() && !next.value().isBlank()) {
-            values.add(String.join(",", union(flag, first, next, warnings)));
+        } else if (both && flag.list()) {
+            values.add(String.join(",", union(flag, first, next)));
+        } else if (both && !first.value().equals(next.value()) && mayMeanBoth(flag)) {
+            throw new ConfigException(next.origin() + " is repeated, but takes one value: " + remedy(flag));
         } else {
             values.add(next.value());
-            if (!first.value().equals(next.value())) {
-                warnings.add(next.origin() + ONLY_LAST + (flag == Flag.SERVICE ? ", or use --services-file" : ""));
-            }
         }
-        return new Settings.Setting(List.copyOf(values), next.origin(), true);
+        return new Settings.Setting(List.copyOf(values), next.origin());
     }
 
-    private static List<String> union(
-            Flag flag, Settings.Setting first, Settings.Setting next, Collection<String> warnings) {
+    private static boolean mayMeanBoth(Flag flag) {
+        return flag == Flag.SERVICE
+                || flag.placeholder().startsWith("FILE")
+                || flag.placeholder().endsWith(",..");
+    }
+
+    private static String remedy(Flag flag) {
+        return switch (flag) {
+            case SERVICE -> "for several services, use --services-file";
+            case SERVICES_FILE -> "put the files into one directory, and name that";
+            default -> flag.placeholder().endsWith(",..") ? "join the values with commas" : "remove the others";
+        };
+    }
+
+    private static List<String> union(Flag flag, Settings.Setting first, Settings.Setting next) {
         List<String> added = Values.list(next.value());
-        List<String> all = new ArrayList<>();
-        for (String earlier : Values.list(first.value())) {
-            if (added.stream().anyMatch(later -> replaces(flag, later, earlier))) {
-                warnings.add(next.origin() + " is repeated: " + earlier + " is ignored because of a later address");
-            } else {
-                all.add(earlier);
-            }
-        }
-        if (flag.etcd() && !added.containsAll(all)) {
-            warnings.add(next.origin() + " is repeated, and all of its values count:"
-                    + " to use only the last one, as etcd does, remove the others");
-        }
+        List<String> all = new ArrayList<>(Values.list(first.value()));
+        all.removeIf(earlier -> added.stream().anyMatch(later -> replaces(flag, later, earlier)));
         added.stream().filter(later -> !all.contains(later)).forEach(all::add);
         return all;
     }

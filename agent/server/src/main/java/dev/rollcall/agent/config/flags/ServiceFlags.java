@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -115,12 +115,12 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
         }
     }
 
-    /** Returns the last port without a name; 0 for none. */
+    /** Returns the port without a name; 0 for none. */
     private int unnamed(Settings.Setting ports) throws ConfigException {
         List<String> plain =
                 ports.values().stream().filter(text -> !text.contains("=")).toList();
         if (Set.copyOf(plain).size() > 1) {
-            warnings.add(ports.origin() + RepeatedFlags.ONLY_LAST);
+            throw ports.wrong("only one port can be without a name: write the others as NAME=PORT");
         }
 
         return plain.isEmpty()
@@ -135,11 +135,12 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
         }
         Settings.Setting meta = settings.get(Flag.SERVICE_META);
         if (meta != null) {
-            Set<String> keys = new HashSet<>();
+            Map<String, String> values = new HashMap<>();
             for (String text : meta.values()) {
                 Map.Entry<String, String> pair = meta.parse(text, Values::pair);
-                if (!keys.add(pair.getKey())) {
-                    warnings.add(meta.origin() + ": the key " + pair.getKey() + RepeatedFlags.ONLY_LAST);
+                if (!values.computeIfAbsent(pair.getKey(), key -> pair.getValue())
+                        .equals(pair.getValue())) {
+                    throw meta.wrong("the key " + pair.getKey() + " is repeated: remove one");
                 }
                 service.meta(pair.getKey(), pair.getValue());
             }
@@ -173,6 +174,11 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
                 } catch (InvalidServiceException | ConfigException e) {
                     throw flag.wrong(String.valueOf(e.getMessage()));
                 }
+            }
+        }
+        if (actions.stream().allMatch(CheckAction.Ttl.class::isInstance)) {
+            for (Flag flag : EnumSet.range(Flag.CHECK_INTERVAL, Flag.CHECK_FALL)) {
+                settings.refuseIfAsked(flag, "does not apply to a ttl check: remove it");
             }
         }
         List<CheckDefinition> checks = new ArrayList<>();

@@ -7,14 +7,13 @@ import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.discovery.definition.CheckConfig;
 import dev.rollcall.common.text.TextFile;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.EnumSet;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -23,16 +22,15 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** The raw flag values from the command line, the environment or a configuration file. */
+/** The raw flag values from the command line, the environment and a configuration file. */
 final class Settings {
     /**
      * The value of a flag and where it was set.
      *
      * @param values at least one; exactly one unless the flag can be repeated
      * @param origin the flag or variable as the operator wrote it: {@code --name} or {@code ROLLCALL_NAME}
-     * @param onStartLine set by a flag or file rather than by a variable
      */
-    record Setting(List<String> values, String origin, boolean onStartLine) {
+    record Setting(List<String> values, String origin) {
         /** The effective value: the last one. */
         String value() {
             return values.get(values.size() - 1);
@@ -86,6 +84,9 @@ final class Settings {
             Flag.LOG_FORMAT,
             Flag.LOG_LEVEL);
 
+    /** Also the variable of a flag that etcd has replaced. */
+    private static final String CA_OF_STARTER = "ROLLCALL_CA_FILE";
+
     /** Operators put passwords and tokens into these. Passwords of users and private keys are in files. */
     private static final Set<Flag> HIDDEN = EnumSet.of(
             Flag.INITIAL_CLUSTER_TOKEN,
@@ -96,14 +97,12 @@ final class Settings {
             Flag.CHECK_HEADER,
             Flag.SERVICE_META);
 
-    private final Map<Flag, Setting> given = new EnumMap<>(Flag.class);
-    /** The last values of the list flags that were given more than once. */
-    private final Map<Flag, Setting> lastOfLists = new EnumMap<>(Flag.class);
+    /** Units and images set these for every start, so a configuration file overrides their variables. */
+    private static final Set<Flag> SET_BY_PACKAGES = EnumSet.of(Flag.NAME, Flag.DATA_DIR);
 
+    private final Map<Flag, Setting> given = new EnumMap<>(Flag.class);
     private final List<String> warnings = new ArrayList<>();
     private final List<WatchedFile<?>> files = new ArrayList<>();
-    /** Flags of etcd without an effect, by their origin. */
-    private final Map<String, EtcdFlags.UnsupportedFlag> ignoredFlags = new LinkedHashMap<>();
 
     private Settings() {}
 
@@ -115,35 +114,51 @@ final class Settings {
      */
     static Settings read(List<String> args, Map<String, String> environment) throws ConfigException {
         Settings settings = new Settings();
-        Set<String> etcdFlagsOnLine = settings.readArguments(args);
         Map<String, String> variables = TextFile.variables(environment);
-        settings.readEnvironment(variables, etcdFlagsOnLine);
+        Variables.checkForAgent(variables);
+        settings.readEnvironment(variables, settings.readArguments(args));
         // After reading the environment, since an empty flag takes precedence over its variable.
         settings.given.keySet().removeIf(flag -> DEFAULT_IF_EMPTY.contains(flag) && "".equals(settings.text(flag)));
         Setting file = settings.get(Flag.CONFIG_FILE);
-        Settings effective = file == null ? settings : ofFile(file, settings);
-        DeprecatedFlags.replaceValues(effective.given, effective.warnings);
-        effective.warnings.addAll(UnknownVariables.warnings(variables));
-        return effective;
+        if (file != null) {
+            settings.addFile(file);
+        }
+        boolean verifiesNoClient =
+                settings.has(Flag.CERT_FILE) && !settings.has(Flag.TRUSTED_CA_FILE) && !settings.has(Flag.CERTS_DIR);
+        if (verifiesNoClient && Variables.isSet(CA_OF_STARTER, variables)) {
+            throw new ConfigException(CA_OF_STARTER + " is for the Spring starter, and lets an agent verify no client:"
+                    + " rename it to ROLLCALL_TRUSTED_CA_FILE, or unset it");
+        }
+        return settings;
     }
 
-    /** Reads the configuration file, which replaces all other sources, as in etcd. */
-    private static Settings ofFile(Setting file, Settings others) throws ConfigException {
+    /** Adds the keys of the configuration file. Unlike in etcd, flags and variables apply beside it. */
+    private void addFile(Setting file) throws ConfigException {
         if (file.value().endsWith(".hcl")) {
             throw file.wrong("takes a file in the format of etcd: for files of Consul, use --config-dir");
         }
-        Settings settings = new Settings();
-        ConfigFile.read(Path.of(file.value()), fileOfStart(file, settings.files), settings);
-        if (settings.given.isEmpty() && settings.ignoredFlags.isEmpty() && settings.warnings.isEmpty()) {
-            settings.warnings.add(file.origin() + ": " + file.value() + " has no settings, so all have their defaults");
+        Settings keys = new Settings();
+        ConfigFile.read(Path.of(file.value()), fileOfStart(file, files), keys);
+        Path dataOfFile = Path.of(keys.value(Flag.NAME, "default", name -> name) + ".rollcall");
+        for (Map.Entry<Flag, Setting> key : keys.given.entrySet()) {
+            Setting other = given.put(key.getKey(), key.getValue());
+            if (other != null
+                    && !other.values().equals(key.getValue().values())
+                    && (other.origin().startsWith("-") || !SET_BY_PACKAGES.contains(key.getKey()))) {
+                throw new ConfigException(
+                        key.getValue().origin() + " contradicts " + other.origin() + ": remove one of the two");
+            }
         }
-        List<String> ignored = new ArrayList<>(others.ignoredFlags.keySet());
-        others.given.remove(Flag.CONFIG_FILE);
-        others.given.values().forEach(setting -> ignored.add(setting.origin()));
-        if (!ignored.isEmpty()) {
-            settings.warnings.add("ignored because of " + file.origin() + ": " + String.join(", ", ignored));
+        // Stored form: 0.5.0 takes the data directory from the file alone, so its data can be at the file's default.
+        Setting moved = has(Flag.DATA_DIR) ? get(Flag.DATA_DIR) : get(Flag.NAME);
+        if (moved != null && !keys.has(Flag.DATA_DIR) && Files.isDirectory(dataOfFile)) {
+            Path used = dataOfFile.toAbsolutePath();
+            Path wanted = Path.of(moved.value() + (has(Flag.DATA_DIR) ? "" : ".rollcall"));
+            if (!wanted.toAbsolutePath().normalize().equals(used)) {
+                throw moved.wrong("would leave the data in " + used + " behind: add 'data-dir: " + used + "' to "
+                        + file.value() + ", or move that directory");
+            }
         }
-        return settings;
     }
 
     /** Whether the environment sets any flag, so that a start without arguments runs an agent. */
@@ -172,6 +187,24 @@ final class Settings {
         Setting setting = get(flag);
         if (setting != null) {
             throw setting.wrong(why);
+        }
+    }
+
+    /** Whether a flag is set to anything but its default. Templates of deployments often spell out defaults. */
+    boolean asks(Flag flag) throws ConfigException {
+        if (flag.bool()) {
+            boolean usual = Boolean.parseBoolean(flag.defaultText());
+            return bool(flag, usual) != usual;
+        }
+        String value = text(flag);
+        return value != null && !value.isBlank() && !value.equals(flag.defaultText());
+    }
+
+    /** Refuses a flag that cannot take effect, if it {@linkplain #asks asks} for anything. */
+    void refuseIfAsked(Flag flag, String why) throws ConfigException {
+        Setting setting = get(flag);
+        if (setting != null && asks(flag)) {
+            throw new ConfigException(setting.origin() + " " + why);
         }
     }
 
@@ -232,19 +265,7 @@ final class Settings {
 
     /** Warnings to log at startup. */
     List<String> warnings() {
-        List<String> all = new ArrayList<>(new LinkedHashSet<>(warnings));
-        List<String> unnoticed = new ArrayList<>();
-        ignoredFlags.forEach((origin, flag) -> {
-            if (flag.instead() == null) {
-                unnoticed.add(origin);
-            } else {
-                all.add(origin + " is ignored: " + flag.instead());
-            }
-        });
-        if (!unnoticed.isEmpty()) {
-            all.add("ignored etcd flags that have no effect in Rollcall: " + String.join(", ", unnoticed));
-        }
-        return all;
+        return warnings;
     }
 
     /**
@@ -263,9 +284,9 @@ final class Settings {
         }
         if (flag != null && !values.isEmpty()) {
             List<String> joined = flag.repeated() ? values : List.of(String.join(",", values));
-            put(flag, new Setting(List.copyOf(joined), origin, true));
+            put(flag, new Setting(List.copyOf(joined), origin));
         } else if (unsupported != null) {
-            ignoreOrRefuse(unsupported, origin, String.join(",", values));
+            unsupported.check(origin, String.join(",", values));
         }
         return true;
     }
@@ -305,88 +326,57 @@ final class Settings {
                 value = TextFile.withoutReturn(args.get(at++));
             }
             if (flag != null) {
-                put(flag, new Setting(List.of(value), "--" + name, true));
+                put(flag, new Setting(List.of(value), "--" + name));
             } else if (unsupported != null) {
                 etcdFlagsOnLine.add(name);
-                ignoreOrRefuse(unsupported, "--" + name, value);
+                unsupported.check("--" + name, value);
             }
         }
         return etcdFlagsOnLine;
     }
 
-    /**
-     * Lets only the last value of each repeated list count, as in etcd and before 0.2.0, for values that are not valid together.
-     *
-     * @return false, without a change, if the error is not about a repeated list
-     */
-    boolean keepLastOfRepeatedLists(ConfigException error) {
-        if (lastOfLists.values().stream().noneMatch(last -> error.line().contains(last.origin()))) {
-            return false;
-        }
-        files.clear();
-        lastOfLists.forEach((flag, last) -> {
-            given.replace(flag, last);
-            warnings.removeIf(warning -> warning.startsWith(last.origin() + " is repeated"));
-            warnings.add(last.origin() + RepeatedFlags.ONLY_LAST);
-        });
-        return true;
-    }
-
-    private void put(Flag flag, Setting setting) {
-        if (flag.list() && !flag.repeated() && given.containsKey(flag)) {
-            lastOfLists.put(flag, setting);
-        }
-        given.merge(flag, setting, (first, next) -> RepeatedFlags.combine(flag, first, next, warnings));
-    }
-
-    private void ignoreOrRefuse(EtcdFlags.UnsupportedFlag unsupported, String origin, String value)
-            throws ConfigException {
-        Setting setting = new Setting(List.of(value), origin, true);
-        boolean isSwitch = unsupported.bool() && !value.isBlank();
-        String read = isSwitch ? setting.parse(value, Values::bool).toString() : value;
-        if (read.isBlank() || unsupported.harmless().contains(read)) {
-            return;
-        }
-        if (unsupported.refusal() != null) {
-            throw new ConfigException(origin + " " + unsupported.refusal());
-        }
-        ignoredFlags.put(origin, unsupported);
+    private void put(Flag flag, Setting setting) throws ConfigException {
+        Setting first = get(flag);
+        given.put(flag, first == null ? setting : RepeatedFlags.combine(flag, first, setting));
     }
 
     private void readEnvironment(Map<String, String> environment, Set<String> etcdFlagsOnLine) throws ConfigException {
         for (Flag flag : Flag.values()) {
-            @Nullable String variable = given.containsKey(flag) ? null : variable(flag, environment);
-            if (variable != null) {
-                String value = String.valueOf(environment.get(variable));
-                if (value.matches("\".*\"|'.*'")) {
-                    warnings.add(
-                            variable + ": the quotes are part of the value, as in env files of Docker: remove them");
-                }
-                List<String> values = flag == Flag.CHECK
-                        ? CheckConfig.split(variable, value, warnings)
-                        : flag.repeated() ? Values.list(value) : List.of(flag.ofService() ? value.strip() : value);
-                if (!values.isEmpty()) {
-                    given.put(flag, new Setting(values, variable, false));
+            readVariable(flag, variable(flag, environment), environment);
+        }
+        for (Map.Entry<String, Flag> renamed : EtcdFlags.RENAMED.entrySet()) {
+            readVariable(
+                    renamed.getValue(), variable(environmentName(renamed.getKey()), true, environment), environment);
+        }
+        for (EtcdFlags.UnsupportedFlag unsupported : EtcdFlags.all()) {
+            for (String prefix : List.of(Variables.OURS, Variables.ETCD)) {
+                String variable = prefix + environmentName(unsupported.name());
+                if (Variables.isSet(variable, environment)
+                        && !variable.equals(CA_OF_STARTER)
+                        && !etcdFlagsOnLine.contains(unsupported.name())) {
+                    unsupported.check(variable, String.valueOf(environment.get(variable)));
+                    break;
                 }
             }
         }
-        EtcdFlags.RENAMED.forEach((name, flag) -> {
-            @Nullable String variable = variable(environmentName(name), true, environment);
-            if (variable != null && !given.containsKey(flag)) {
-                given.put(flag, new Setting(List.of(String.valueOf(environment.get(variable))), variable, false));
-            }
-        });
-        for (EtcdFlags.UnsupportedFlag unsupported : EtcdFlags.all()) {
-            @Nullable String variable = variable(environmentName(unsupported.name()), true, environment);
-            if (variable == null || etcdFlagsOnLine.contains(unsupported.name())) {
-                continue;
-            }
-            Flag successor = EtcdFlags.REPLACED.get(unsupported.name());
-            if (successor != null) {
-                warnings.add(variable + " is ignored: use --" + successor.flag());
-            } else {
-                ignoreOrRefuse(unsupported, variable, String.valueOf(environment.get(variable)));
-            }
+    }
+
+    private void readVariable(Flag flag, @Nullable String variable, Map<String, String> environment)
+            throws ConfigException {
+        if (variable == null || has(flag)) {
+            return;
+        }
+        String value = String.valueOf(environment.get(variable));
+        if (value.matches("\".*\"|'.*'")) {
+            throw new ConfigException(variable
+                    + ": the quotes are part of the value, as in env files of Docker: remove them"
+                    + (SET_BY_PACKAGES.contains(flag) ? ", also from the name of an existing data directory" : ""));
+        }
+        List<String> values = flag == Flag.CHECK
+                ? CheckConfig.split(variable, value, warnings)
+                : flag.repeated() ? Values.list(value) : List.of(flag.ofService() ? value.strip() : value);
+        if (!values.isEmpty()) {
+            given.put(flag, new Setting(values, variable));
         }
     }
 
@@ -395,9 +385,8 @@ final class Settings {
     }
 
     private static @Nullable String variable(String tail, boolean etcd, Map<String, String> environment) {
-        for (String prefix : etcd ? List.of("ROLLCALL_", "ETCD_") : List.of("ROLLCALL_")) {
-            String value = environment.get(prefix + tail);
-            if (value != null && !value.isBlank() && !UnknownVariables.isInjected(prefix + tail, value)) {
+        for (String prefix : etcd ? List.of(Variables.OURS, Variables.ETCD) : List.of(Variables.OURS)) {
+            if (Variables.isSet(prefix + tail, environment)) {
                 return prefix + tail;
             }
         }
@@ -413,10 +402,15 @@ final class Settings {
         return flag(name) != null || EtcdFlags.named(name) != null;
     }
 
+    /** The name of the flag that an unknown name resembles; null for none. */
+    static @Nullable String nearest(String name) {
+        return Spelling.nearest(
+                name, Arrays.stream(Flag.values()).map(Flag::flag).toList());
+    }
+
     /** A suggestion for an unknown flag name. */
     static String hint(String name, String dashes) {
-        String nearest = Spelling.nearest(
-                name, Arrays.stream(Flag.values()).map(Flag::flag).toList());
+        String nearest = nearest(name);
         return nearest == null ? "see rollcall agent --help" : "did you mean " + dashes + nearest + "?";
     }
 

@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the TLS flags and reads their files. As in etcd, the flags of a port without an https URL cause a warning. Other
- * settings that would have no effect are refused, so that an encrypted port is never less secure than configured.
+ * Parses the TLS flags and reads their files. Certificates and restrictions that would have no effect are refused, so that a
+ * port is never less secure than configured.
  */
 final class TlsFlags {
     private static final List<String> VERSIONS = List.of("TLS1.2", "TLS1.3");
@@ -49,6 +49,7 @@ final class TlsFlags {
 
     private static final Port CLIENT_PORT = new Port(
             "client port",
+            "--listen-client-urls",
             Flag.CERT_FILE,
             Flag.KEY_FILE,
             Flag.TRUSTED_CA_FILE,
@@ -59,6 +60,7 @@ final class TlsFlags {
             Flag.AUTO_TLS);
     private static final Port PEER_PORT = new Port(
             "peer port",
+            "the peer URLs",
             Flag.PEER_CERT_FILE,
             Flag.PEER_KEY_FILE,
             Flag.PEER_TRUSTED_CA_FILE,
@@ -76,6 +78,7 @@ final class TlsFlags {
     /** The flags of one port. */
     private record Port(
             String name,
+            String urls,
             Flag cert,
             Flag key,
             Flag ca,
@@ -118,56 +121,72 @@ final class TlsFlags {
                     "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url "
                             + listen.metricsUrls());
         }
+        boolean servesTls = clientUrls.stream().anyMatch(HttpUrl::tls)
+                || listen.clientSockets().stream().anyMatch(UnixSocketUrl::tls);
+        if (!servesTls && !join.isEmpty()) {
+            requireUnset(
+                    Stream.of(Flag.CERT_FILE),
+                    "is for a client port with https://: for --join, use --client-cert-file");
+        }
         TlsCredentials clients = port(CLIENT_PORT, null, clientUrls, listen.clientSockets(), false);
         // A client agent serves the processes beside it, which need no certificates.
         warnOfPlainText(
                 CLIENT_PORT,
                 Stream.concat(listen.clientUrls().stream(), listen.httpUrls().stream())
                         .filter(url -> join.isEmpty() || !HostAddress.isLoopback(url.host())));
-        boolean voter = role == ConfiguredRole.VOTER;
         AgentConfig.Tls tls = new AgentConfig.Tls(
                 clients,
                 (clients != null && isOn(Flag.CLIENT_CERT_AUTH)) || settings.has(Flag.CERTS_DIR),
                 members(clients != null, join),
-                role == ConfiguredRole.CLIENT ? null : peers(name, voter, firstStart && voter, cluster),
+                role == ConfiguredRole.CLIENT ? null : peers(name, firstStart && role == ConfiguredRole.VOTER, cluster),
                 !isOn(Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION));
         if (tls.all().isEmpty()) {
-            requireUnset(Stream.of(Flag.CERTS_DIR), "has no effect: no URL begins with https://");
+            requireUnset(
+                    Stream.of(Flag.CERTS_DIR),
+                    "has no effect: no URL begins with https://; write that scheme in --listen-client-urls, or remove this flag");
         }
         return tls;
     }
 
     /** Warns of URLs that need no certificate although others of the port do. */
     private void warnOfPlainText(Port port, Stream<HttpUrl> urls) throws ConfigException {
-        if (file(port.ca()) != null || isOn(port.certAuth())) {
+        if (needsCertificates(port)) {
             urls.filter(url -> !url.tls())
                     .forEach(url -> warnings.add(
                             url + " is not encrypted and accepts connections without a certificate: use https"));
         }
     }
 
+    private boolean needsCertificates(Port port) throws ConfigException {
+        return file(port.ca()) != null || isOn(port.certAuth());
+    }
+
     /** The URLs of a later start are those of the store, which the peer port checks. */
-    private @Nullable TlsCredentials peers(String name, boolean voter, boolean firstStart, Cluster cluster)
-            throws ConfigException {
+    private @Nullable TlsCredentials peers(String name, boolean firstStart, Cluster cluster) throws ConfigException {
         List<HttpUrl> urls = new ArrayList<>(cluster.listenPeerUrls());
         if (firstStart) {
             urls.addAll(cluster.bootstrap().initialCluster().getOrDefault(name, List.of()));
-            warnOfPlainText(PEER_PORT, urls.stream());
+            // Only a running cluster needs http and certificates together, while its members change to TLS.
+            if (!cluster.bootstrap().existing() && needsCertificates(PEER_PORT)) {
+                for (HttpUrl url : urls) {
+                    if (!url.tls() && !HostAddress.isLoopback(url.host())) {
+                        throw new ConfigException(
+                                "the peer URL " + url + " would accept members without the certificates"
+                                        + " that are configured: write https:// in all peer URLs");
+                    }
+                }
+            }
         }
         KeyFiles client = keyFiles(Flag.PEER_CLIENT_CERT_FILE, Flag.PEER_CLIENT_KEY_FILE);
         var initial = cluster.bootstrap().initialCluster().values().stream().flatMap(List::stream);
         boolean anyTls = Stream.concat(urls.stream(), initial).anyMatch(HttpUrl::tls);
-        try {
-            return port(PEER_PORT, client, urls, List.of(), !firstStart || anyTls);
-        } catch (ConfigException e) {
-            if (firstStart || anyTls || !voter || settings.has(Flag.CERTS_DIR)) {
-                throw e;
-            }
-            // The flags of a first start must work again. The peer port refuses a stored https URL without a
-            // certificate.
-            warnings.add("the peer port has no certificate, and works only with http:// URLs: " + e.line());
-            return null;
+        TlsCredentials peers = port(PEER_PORT, client, urls, List.of(), !firstStart || anyTls);
+        if (peers == null) {
+            requireUnset(
+                    Stream.of(Flag.PEER_CLIENT_CERT_FILE),
+                    "has no effect: add --peer-cert-file and https:// peer URLs, or remove it");
         }
+        return peers;
     }
 
     /**
@@ -186,9 +205,10 @@ final class TlsFlags {
                 .findFirst()
                 .orElse(null);
         if (https == null && !unknownUrls) {
-            warnIfSet(
+            requireUnset(
                     Stream.concat(Stream.of(port.cert(), port.key(), port.auto()), port.restrictions()),
-                    "has no effect: no URL of the " + port.name() + " begins with https://");
+                    "has no effect: no URL of the " + port.name() + " begins with https://; write that scheme in "
+                            + port.urls() + ", or remove the TLS flags of this port");
             return null;
         }
         KeyFiles own = keyFiles(port.cert(), port.key());
@@ -198,7 +218,9 @@ final class TlsFlags {
                 throw new ConfigException(https + " needs a certificate: add " + port.cert() + " and " + port.key()
                         + ", or " + port.auto() + " for tests");
             }
-            requireUnset(port.restrictions(), "has no effect without " + port.cert());
+            requireUnset(
+                    port.restrictions(),
+                    "has no effect without " + port.cert() + ": add that flag, or remove this one");
             return null;
         }
         if (own == null) {
@@ -207,19 +229,13 @@ final class TlsFlags {
             return load(() -> TlsCredentials.selfSigned(
                     port.name(), urls.stream().map(HttpUrl::host).distinct().toList(), validity, protocols));
         }
-        if (auto) {
-            warnings.add(port.auto() + " is ignored because of " + port.cert());
-        }
         String ca = file(port.ca());
-        boolean verifiesClients = ca != null || isOn(port.certAuth());
-        if (!verifiesClients) {
-            requireUnset(port.restrictions(), "has no effect without " + port.ca());
-        } else if (ca == null) {
-            warnings.add(port.certAuth() + " without " + port.ca()
-                    + " accepts all certificates that the CAs of the system have signed");
+        if (ca == null) {
+            // The system's authorities sign a certificate for anyone who has a domain.
+            requireUnset(port.restrictions(), "needs the authority that signs the certificates: add " + port.ca());
         }
         Verification verification =
-                new Verification(verifiesClients, true, names(port.allowedNames()), names(port.allowedHosts()));
+                new Verification(ca != null, true, names(port.allowedNames()), names(port.allowedHosts()));
         if (!verification.allowedNames().isEmpty()) {
             requireUnset(Stream.of(port.allowedHosts()), "contradicts " + port.allowedNames() + ": use one of them");
         }
@@ -232,22 +248,15 @@ final class TlsFlags {
      * credentials, so without a CA file it accepts any certificate.
      */
     private @Nullable TlsCredentials members(boolean servesTls, List<String> join) throws ConfigException {
-        if (join.isEmpty()) {
-            settings.refuse(Flag.JOIN_CA_FILE, "has no effect without --join");
-        }
         boolean joinsTls = join.stream().anyMatch(url -> url.startsWith("https://"));
+        String needsJoin = "has no effect: write https:// in --join, or remove it";
+        if (!joinsTls) {
+            requireUnset(Stream.of(Flag.JOIN_CA_FILE), needsJoin);
+        }
         KeyFiles client = keyFiles(Flag.CLIENT_CERT_FILE, Flag.CLIENT_KEY_FILE);
         if (!joinsTls && !servesTls) {
-            String why = "has no effect: no URL begins with https://";
-            if (!join.isEmpty()) {
-                requireUnset(Stream.of(Flag.CLIENT_CERT_FILE, Flag.JOIN_CA_FILE), why);
-            }
-            warnIfSet(Stream.of(Flag.CLIENT_CERT_FILE), why);
+            requireUnset(Stream.of(Flag.CLIENT_CERT_FILE), needsJoin);
             return null;
-        }
-        if (!servesTls && client == null) {
-            String why = "is for a client port with https://: for --join, use --client-cert-file";
-            requireUnset(Stream.of(Flag.CERT_FILE), why);
         }
         String ca = file(join.isEmpty() ? Flag.TRUSTED_CA_FILE : Flag.JOIN_CA_FILE);
         KeyFiles certificate = client == null ? keyFiles(Flag.CERT_FILE, Flag.KEY_FILE) : client;
@@ -269,25 +278,9 @@ final class TlsFlags {
     }
 
     private void requireUnset(Stream<Flag> flags, String why) throws ConfigException {
-        List<String> origins = originsOfSet(flags);
-        if (!origins.isEmpty()) {
-            throw new ConfigException(origins.get(0) + " " + why);
-        }
-    }
-
-    private void warnIfSet(Stream<Flag> flags, String why) throws ConfigException {
-        originsOfSet(flags).forEach(origin -> warnings.add(origin + " " + why));
-    }
-
-    private List<String> originsOfSet(Stream<Flag> flags) throws ConfigException {
-        List<String> origins = new ArrayList<>();
         for (Flag flag : flags.toList()) {
-            Settings.Setting given = settings.get(flag);
-            if (given != null && (!flag.bool() || isOn(flag))) {
-                origins.add(given.origin());
-            }
+            settings.refuseIfAsked(flag, why);
         }
-        return origins;
     }
 
     private boolean isOn(Flag flag) throws ConfigException {

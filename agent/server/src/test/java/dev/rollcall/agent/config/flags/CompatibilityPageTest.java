@@ -52,11 +52,8 @@ class CompatibilityPageTest {
     private static String flags() {
         Map<String, TreeSet<String>> states = new TreeMap<>();
         for (EtcdFlags.UnsupportedFlag flag : EtcdFlags.all()) {
-            String refusal = flag.refusal();
-            String ignored = flag.instead() == null ? "ignored" : "ignored: " + flag.instead();
-            states.computeIfAbsent(
-                            refusal == null ? ignored : "refused, because it " + refusal, state -> new TreeSet<>())
-                    .add("`--" + flag.name() + "`");
+            String state = flag.step() == null ? "accepted, without effect" : "refused: " + flag.step();
+            states.computeIfAbsent(state, first -> new TreeSet<>()).add("`--" + flag.name() + "`");
         }
         StringBuilder rows = new StringBuilder();
         states.forEach((state, names) -> rows.append("| ")

@@ -128,16 +128,59 @@ class ConfigFileTest {
     }
 
     @Test
-    void ignoresFlagsAndVariables() throws Exception {
-        Map<String, String> environment =
-                Map.of("ETCD_CONFIG_FILE", file.toString(), "ETCD_NAME", "b", "ETCD_ENABLE_PPROF", "1");
+    void flagsAndVariablesApplyBesideTheFile() throws Exception {
+        Map<String, String> environment = Map.of("ETCD_CONFIG_FILE", file.toString(), "ETCD_NAME", "b");
         AgentConfig config = load("max-txn-ops: 7\n", List.of("--initial-cluster-token=x"), environment);
-        assertEquals("default", config.identity().name());
-        assertEquals("etcd-cluster", config.cluster().bootstrap().token());
+        assertEquals("b", config.identity().name());
+        assertEquals("x", config.cluster().bootstrap().token());
         assertEquals(7, config.limits().maxTxnOps());
+        assertEquals(List.of(), config.log().warnings());
+    }
+
+    @Test
+    void certificatesBesideTheFileApply() throws Exception {
+        List<String> flags = List.of("--config-file=" + file, "--certs-dir=" + directory);
+        assertTrue(refused("name: a", flags, Map.of()).contains("cannot read"));
+        assertTrue(refused("listen-client-urls: http://0.0.0.0:1", flags, Map.of())
+                .contains("no URL begins with https://"));
+    }
+
+    @Test
+    void refusesKeyThatContradictsFlagOrVariable() throws Exception {
+        String config = "--config-file=" + file;
         assertEquals(
-                List.of("ignored because of ETCD_CONFIG_FILE: ETCD_ENABLE_PPROF, ETCD_NAME, --initial-cluster-token"),
-                config.log().warnings());
+                file + ": line 1, column 1: data-dir contradicts --data-dir: remove one of the two",
+                refused("data-dir: a", List.of(config, "--data-dir=b"), Map.of()));
+        assertTrue(refused("client-cert-auth: false", List.of(config), Map.of("ETCD_CLIENT_CERT_AUTH", "true"))
+                .contains("contradicts ETCD_CLIENT_CERT_AUTH"));
+        assertEquals(
+                "a",
+                load("name: a", List.of(config, "--name=a"), Map.of())
+                        .identity()
+                        .name());
+    }
+
+    @Test
+    void fileOverridesVariablesOfPackages() throws Exception {
+        Map<String, String> unit = Map.of("ROLLCALL_DATA_DIR", "/var/lib/rollcall/data", "ETCD_NAME", "host");
+        AgentConfig config = load("name: a\ndata-dir: /d", List.of("--config-file=" + file), unit);
+        assertEquals("a", config.identity().name());
+        assertEquals(Path.of("/d"), config.storage().dataDir());
+    }
+
+    @Test
+    void variableDoesNotLeaveDataAtTheDefaultOfTheFileBehind() throws Exception {
+        Path used = Files.createDirectory(directory.resolve("n1.rollcall"));
+        String error = refused(
+                "name: " + directory.resolve("n1"),
+                List.of("--config-file=" + file),
+                Map.of("ROLLCALL_DATA_DIR", "/data"));
+        assertTrue(error.contains("add 'data-dir: " + used + "'"), error);
+    }
+
+    private String refused(String yaml, List<String> flags, Map<String, String> environment) {
+        return assertThrows(ConfigException.class, () -> load(yaml, flags, environment))
+                .line();
     }
 
     @Test
@@ -146,6 +189,7 @@ class ConfigFileTest {
         assertRefused(
                 "peer-transport-security:\n  cert: b\n",
                 "line 2, column 3: unknown key 'cert': see rollcall agent --help");
+        assertRefused("cert-dir: &d /c\n", "line 1, column 1: unknown key 'cert-dir': did you mean certs-dir?");
         assertRefused("max-txn-ops: x\n", "line 1, column 1: max-txn-ops: 'x' is not a whole number from 1 to 1000000");
         assertRefused("name: {a: b}\n", "line 1, column 7: name needs a plain value");
         assertRefused("- name\n", "line 1, column 1: the file must be a mapping of keys to values");
@@ -166,14 +210,5 @@ class ConfigFileTest {
         boolean named = !flags.isEmpty() || !environment.isEmpty();
         return ConfigLoader.load(
                 named ? flags.toArray(String[]::new) : new String[] {"--config-file", file.toString()}, environment);
-    }
-
-    @Test
-    void warnsOfAFileWithoutSettings() throws Exception {
-        assertTrue(load("# nothing\n", List.of(), Map.of())
-                .log()
-                .warnings()
-                .toString()
-                .contains("has no settings"));
     }
 }

@@ -106,15 +106,6 @@ class ConfigLoaderTest {
                         .agentId());
     }
 
-    @Test
-    void readsEtcdVariablesOnlyForEtcdFlags() throws ConfigException {
-        assertEquals(
-                ConfiguredRole.VOTER,
-                load("", Map.of("ETCD_JOIN", "a:1", "ETCD_APP_NAME", "x"))
-                        .identity()
-                        .role());
-    }
-
     /** The same flags for which etcd v3.7 accepts an empty value. */
     @ParameterizedTest
     @ValueSource(
@@ -251,16 +242,6 @@ class ConfigLoaderTest {
     }
 
     @Test
-    void warnsAboutIgnoredEtcdFlags() throws ConfigException {
-        AgentConfig config = load("--experimental-memory-mlock --enable-pprof --name x", Map.of("ETCD_MAX_WALS", "7"));
-        assertEquals("x", config.identity().name());
-        assertEquals(
-                List.of("ignored etcd flags that have no effect in Rollcall:"
-                        + " --experimental-memory-mlock, --enable-pprof, ETCD_MAX_WALS"),
-                config.log().warnings());
-    }
-
-    @Test
     void booleanFlagNeedsNoValue() throws ConfigException {
         AgentConfig config = load("--force-new-cluster --strict-reconfig-check=F --name x", HOST);
         assertTrue(config.cluster().bootstrap().forceNewCluster());
@@ -290,22 +271,17 @@ class ConfigLoaderTest {
                 List.of(new UnixSocketUrl("/run/s", false)), config.listen().clientSockets());
         assertEquals(List.of(new HttpUrl("a", 1)), config.listen().clientUrls());
         assertEquals(List.of(), config.listen().advertiseClientUrls());
-        assertEquals(1, config.log().warnings().size());
         AgentConfig alone = load("--listen-client-urls unix://s", HOST);
         assertEquals(List.of(new UnixSocketUrl("s", false)), alone.listen().clientSockets());
         assertEquals(List.of(), alone.listen().clientUrls());
     }
 
     @Test
-    void clientIgnoresStoreVariables() throws ConfigException {
-        AgentConfig config = load(
-                "--join n1:2379,http://n2:2379,n1:2379", Map.of("ETCD_QUOTA_BACKEND_BYTES", "1", "HOSTNAME", "pod-3"));
+    void joinMakesAClient() throws ConfigException {
+        AgentConfig config = load("--join n1:2379,http://n2:2379,n1:2379", Map.of("HOSTNAME", "pod-3"));
         assertEquals(ConfiguredRole.CLIENT, config.identity().role());
         assertEquals(List.of("n1:2379", "n2:2379"), config.cluster().join());
         assertEquals("pod-3", config.identity().agentId());
-        assertEquals(
-                List.of("ETCD_QUOTA_BACKEND_BYTES is ignored: a client agent has no store"),
-                config.log().warnings());
     }
 
     @Test
@@ -474,13 +450,12 @@ class ConfigLoaderTest {
 
     @Test
     void doesNotAdvertiseUnreachableUrls() throws ConfigException {
-        AgentConfig config = load("--advertise-client-urls http://0.0.0.0:0,http://a:1,http://[::]:2", Map.of());
+        AgentConfig config = load("--advertise-client-urls http://0.0.0.0:2379,http://a:1,http://[::]:2379", Map.of());
         assertEquals(
                 List.of("http://a:1"),
                 config.listen().advertiseClientUrls().stream()
                         .map(HttpUrl::toString)
                         .toList());
-        assertEquals(2, config.log().warnings().size());
     }
 
     @Test

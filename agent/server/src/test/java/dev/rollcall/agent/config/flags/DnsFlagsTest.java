@@ -24,13 +24,10 @@ class DnsFlagsTest {
         "127.0.0.1:8600, 0.0.0.0:8600",
         "127.0.0.1:8600, [::ffff:127.0.0.1]:8600",
     })
-    void ignoresAgentAsItsOwnRecursor(String listen, String recursor) throws ConfigException {
-        String[] flags = {"--dns-listen", listen, "--dns-recursor", recursor};
-        String warnings = ConfigLoader.load(flags, Map.of()).log().warnings().toString();
-        assertTrue(warnings.contains("is the --dns-listen address of this agent"), warnings);
-        assertEquals(
-                recursor.split(",", -1).length - 1,
-                read(listen, recursor).recursors().size());
+    void refusesAgentAsItsOwnRecursor(String listen, String recursor) {
+        String error = assertThrows(ConfigException.class, () -> read(listen, recursor))
+                .line();
+        assertTrue(error.contains("is the --dns-listen address of this agent"), error);
     }
 
     @ParameterizedTest

@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Every etcd flag is either implemented, refused or ignored. */
+/** Every etcd flag is either implemented, refused or accepted without effect. */
 class EtcdFlagsTest {
     /**
      * All server flags of etcd v3.4.23, v3.5.0 to v3.5.21, v3.6.0 to v3.6.5 and v3.7.1, except {@code --version} and flags
@@ -67,7 +67,7 @@ class EtcdFlagsTest {
         TreeMap<String, Boolean> expected = new TreeMap<>();
         Stream.of(ALL.strip().split("\\s+", -1))
                 .forEach(name -> expected.put(name.replace("=", ""), name.endsWith("=")));
-        // Not in these versions of etcd, but accepted by release 8a8d120.
+        // Flags of other versions of etcd.
         expected.putAll(Map.of(
                 "ca-file",
                 false,

@@ -10,6 +10,9 @@ final class FlagsPage {
         page.append("""
                 # Flags of an agent
 
+                A flag, a variable or a key of a file applies, or the agent exits with 2 before it opens its data. The message names
+                the step to take. Other errors, such as a port in use, have the exit code 1.
+
                 `-name x`, `--name x` and `--name=x` are equivalent. A flag overrides its variable `ROLLCALL_<NAME>`, which
                 overrides `ETCD_<NAME>`; the latter is only read for flags that etcd has. Durations need a unit: `500ms`, `10s`,
                 `1h30m`. Empty variables are ignored. An empty flag, such as `--log-level=`, means the default if etcd accepts it.
@@ -19,14 +22,13 @@ final class FlagsPage {
                 | a boolean flag without a value | true |
                 | `true`, `yes`, `on`, `1`, `t`, `y` and their opposites, in any case | booleans |
                 | a repeated flag that takes a list (`,..`) | all values count; a later address replaces an earlier one that it overlaps |
-                | any other repeated flag, and `--initial-cluster` and `--initial-advertise-peer-urls` | the last value counts, with a warning |
-                | an unknown `ROLLCALL_*` variable, unless Kubernetes injects it | a warning with the nearest name |
+                | a repeated number, name or boolean | the last value overrides the others |
+                | a repeated file, `--service`, `--initial-cluster` or `--initial-advertise-peer-urls` with different values | an error |
+                | a flag that cannot take effect, such as a certificate without an https URL, or a voter's flag with `--join` | an error, unless it has its default value |
+                | a variable whose value is in quotes | an error |
                 | a carriage return at the end of a value, as in an env file from Windows | it is removed |
 
-                Other flags of etcd are [ignored with a warning, or refused with a reason](etcd.md#flags). A TLS
-                flag for a port without an https URL causes a warning, as in etcd. Any other one without effect is an error.
-
-                Exit codes: 2 for invalid flags, variables and configuration files, 1 for all other errors.
+                Other flags of etcd are [accepted if they change no result](etcd.md#flags).
 
                 This page is generated from the source code of the agent.
                 """);
@@ -53,8 +55,18 @@ final class FlagsPage {
         }
         page.append("""
 
-                The variables of service flags are `ROLLCALL_APP_*`. `ROLLCALL_SERVICE_*` is never read, because Kubernetes injects
-                such variables for a Service named rollcall. `*_PORT` values that begin with `tcp://` are ignored for the same reason.
+                ## Variables
+
+                Agents and commands exit with 2 for an unknown variable that begins with `ROLLCALL_`. They also do so for a name that
+                resembles a variable that is not set, such as `ETCD_DATADIR`, `ETCDCTL_ENDPOINT` or `rollcall_join`. These are known:
+
+                | Source | Variables |
+                |---|---|
+                | the agent, the [commands](commands.md), the [launcher](runtimes.md) and the [Spring starter](spring.md) | those of their pages |
+                | a Kubernetes Service or a Docker link | `*_SERVICE_HOST`, `*_SERVICE_PORT`, `*_SERVICE_PORT_*`, `*_PORT=tcp://..`, `*_PORT_2379_TCP*`, `*_NAME=/web/rollcall`, `*_ENV_*` |
+                | your own image or package | `ROLLCALL_VERSION`, `ROLLCALL_HOME` |
+
+                The variables of service flags are `ROLLCALL_APP_*`, because Kubernetes sets `ROLLCALL_SERVICE_PORT`.
 
                 In `ROLLCALL_APP_CHECK`, a comma in the path or query of an HTTP URL belongs to the URL, unless a space or a valid
                 check follows it: `http://127.0.0.1:8080/health?include=db,cache` is one check.
@@ -82,14 +94,17 @@ final class FlagsPage {
                 ## Configuration file
 
                 `--config-file` reads a file in the format of etcd's `etcd.conf.yml`: the flag names above are the keys, and TLS flags
-                are in the sections `client-transport-security` and `peer-transport-security`. All other flags and variables are
-                ignored. As in etcd, durations can be integers in nanoseconds: `grpc-keepalive-interval: 7200000000000`. A key without
-                a value means the default. Unknown keys are errors.
+                are in the sections `client-transport-security` and `peer-transport-security`. As in etcd, durations can be
+                integers in nanoseconds: `grpc-keepalive-interval: 7200000000000`. A key without a value is not set. Unknown keys are
+                errors.
+
+                Unlike in etcd, flags and variables apply beside the file. It is an error if one of them contradicts a key. Only `name`
+                and `data-dir` override their variables, which units and images set.
 
                 ## Log files
 
                 Log files are appended to, and opened again after they were renamed or deleted: rotate them with logrotate.
-                `--enable-log-rotation` is ignored. A blocked output delays neither the agent nor the other outputs; its lines are
+                A blocked output delays neither the agent nor the other outputs; its lines are
                 dropped and counted. Control characters in a line are written as escapes such as `\\u001b`.
 
                 ## Services file

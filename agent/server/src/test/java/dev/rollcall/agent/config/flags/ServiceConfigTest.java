@@ -79,8 +79,8 @@ class ServiceConfigTest {
                         .attributes()
                         .warmUp());
         assertTrue(warnings.toString().contains("the weight 9 is too small"), warnings::toString);
-        assertRefused(web + " --service-warm-up 2h", "warm-up of 7200s is out of range");
-        assertRefused(web + " --service-warm-up soon", "is not a time");
+        assertRefused("--service-warm-up 2h", "warm-up of 7200s is out of range");
+        assertRefused("--service-warm-up soon", "is not a time");
     }
 
     @Test
@@ -108,7 +108,7 @@ class ServiceConfigTest {
         assertEquals(expected, only("--services-file " + file, Map.of()));
         assertEquals(
                 3,
-                only("--service a --service-port b=1 --service-port 2 --service-port 3", Map.of())
+                only("--service a --service-port b=1 --service-port 3", Map.of())
                         .port());
     }
 
@@ -171,7 +171,6 @@ class ServiceConfigTest {
         Map<String, String> injected = Map.of(
                 "ROLLCALL_SERVICE_HOST", "10.96.0.1",
                 "ROLLCALL_SERVICE_PORT", "2379",
-                "ROLLCALL_SERVICE_ID", "x",
                 "ROLLCALL_PORT", "tcp://10.96.0.1:2379",
                 "ROLLCALL_APP_PORT", "tcp://10.96.0.2:80");
         assertEquals(List.of(), load("", injected).discovery().services());

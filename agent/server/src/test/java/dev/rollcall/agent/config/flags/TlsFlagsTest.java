@@ -150,11 +150,7 @@ class TlsFlagsTest {
                         .toList());
         assertEquals(
                 List.of(), load(CLIENT + " --trusted-ca-file DIR/ca.crt").log().warnings());
-        assertEquals(
-                List.of("http://a:2" + warning),
-                load("--certs-dir DIR --initial-cluster default=http://a:2")
-                        .log()
-                        .warnings());
+        assertNotNull(load("--certs-dir DIR --initial-cluster default=http://a:2 --initial-cluster-state existing"));
     }
 
     @ParameterizedTest
@@ -167,15 +163,14 @@ class TlsFlagsTest {
         "--client-cert-file DIR/s.crt --client-key-file DIR/s.key",
         "--peer-cert-file DIR/s.crt --peer-key-file DIR/s.key",
         "--peer-auto-tls",
+        "--peer-client-cert-file DIR/s.crt --peer-client-key-file DIR/s.key",
+        "--join-ca-file DIR/ca.crt",
+        "--join-ca-file DIR/ca.crt --join a:1 --certs-dir DIR",
         "--peer-crl-file x"
     })
-    void warnsOfFlagsForAPortWithoutHttps(String line) throws ConfigException {
-        AgentConfig config = load(line);
-        List<String> warnings = config.log().warnings();
-        String expected = line.split(" ", 2)[0] + " has no effect: no URL";
-        assertTrue(warnings.stream().anyMatch(warning -> warning.startsWith(expected)), warnings::toString);
-        assertEquals(List.of(), config.tls().all());
-        assertFalse(config.tls().userNames());
+    void refusesFlagsForAPortWithoutHttps(String line) {
+        String error = assertThrows(ConfigException.class, () -> load(line)).line();
+        assertTrue(error.startsWith(line.split(" ", 2)[0] + " has no effect") && error.contains("https://"), error);
     }
 
     @Test
@@ -195,17 +190,17 @@ class TlsFlagsTest {
                 "--initial-cluster default=https://a:1|https://a:1 needs a certificate: add --peer-cert-file and --peer-key-file, or --peer-auto-tls for tests",
                 "--join https://a:1 --cert-file DIR/s.crt --key-file DIR/s.key|--cert-file is for a client port with https://: for --join, use --client-cert-file",
                 "--listen-client-urls https://a:1 --cert-file x|--cert-file and --key-file need each other",
-                "--certs-dir DIR --listen-client-urls http://a:1|--certs-dir has no effect: no URL begins with https://",
+                "--certs-dir DIR --listen-client-urls http://a:1|--certs-dir has no effect: no URL begins with https://; write that scheme in --listen-client-urls, or remove this flag",
+                "--certs-dir DIR --initial-cluster default=http://a:2|the peer URL http://a:2 would accept members without the certificates that are configured: write https:// in all peer URLs",
+                "CLIENT --client-cert-auth|--client-cert-auth needs the authority that signs the certificates: add --trusted-ca-file",
                 "--listen-client-urls https://a:1 --auto-tls --client-cert-auth|--client-cert-auth contradicts --auto-tls, which verifies nothing: use --cert-file instead",
-                "CLIENT --client-crl-file DIR/x|--client-crl-file has no effect without --trusted-ca-file",
+                "CLIENT --client-crl-file DIR/x|--client-crl-file needs the authority that signs the certificates: add --trusted-ca-file",
                 "CLIENT --trusted-ca-file DIR/ca.crt --client-cert-allowed-cn a --client-cert-allowed-hostname b|--client-cert-allowed-hostname contradicts --client-cert-allowed-cn: use one of them",
                 "CLIENT --trusted-ca-file DIR/none|TLS: cannot read DIR/none: it does not exist",
                 "CLIENT --trusted-ca-file DIR/empty|TLS: cannot use DIR/empty: there is no PEM certificate in it (-----BEGIN CERTIFICATE-----)",
                 "CLIENT --tls-min-version TLS1.3 --tls-max-version TLS1.2|--tls-min-version is higher than --tls-max-version",
                 "CLIENT --tls-min-version TLS1.1|--tls-min-version: 'TLS1.1' is not one of TLS1.2, TLS1.3",
                 "CLIENT --tls-min-version TLS1.3 --cipher-suites TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256|--cipher-suites has no effect with TLS 1.3 only: remove it",
-                "--join a:1 --join-ca-file DIR/ca.crt|--join-ca-file has no effect: no URL begins with https://",
-                "--join-ca-file DIR/ca.crt|--join-ca-file: has no effect without --join",
                 "--join a:1 --peer-auto-tls|--peer-auto-tls contradicts --join: a client agent has no store; drop one of the two"
             })
     void refusesToBeLessSecureThanConfigured(String line, String message) {

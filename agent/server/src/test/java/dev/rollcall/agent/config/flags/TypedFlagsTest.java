@@ -22,8 +22,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Flags and variables do what the operator meant, or cause a warning. */
+/** Flags and variables do what the operator meant, or are refused. */
 class TypedFlagsTest {
     private static AgentConfig load(String line, Map<String, String> environment) throws ConfigException {
         return ConfigLoader.load(line.isEmpty() ? new String[0] : line.split(" ", -1), environment);
@@ -35,26 +36,55 @@ class TypedFlagsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "ROLLCALL_JION, did you mean ROLLCALL_JOIN?",
-        "rollcall_join, did you mean ROLLCALL_JOIN?",
-        "ETCD_JOIN, did you mean ROLLCALL_JOIN?",
-        "ETCD_DATADIR, did you mean ETCD_DATA_DIR?",
-        "ROLLCALL_SERVICE, did you mean ROLLCALL_APP_NAME?",
-        "ROLLCALL_SERVICE_ZONE, did you mean ROLLCALL_APP_ZONE?",
-        "ROLLCALL_CHECK, did you mean ROLLCALL_APP_CHECK?",
-        "ROLLCALL_TAGS, did you mean ROLLCALL_APP_TAGS?",
-        "ROLLCALL_PORT, did you mean ROLLCALL_APP_PORT?",
-        "ROLLCALL_JAVA_OPTIONS, did you mean ROLLCALL_JAVA_OPTS?",
-        "ROLLCALL_FROBNICATE, see rollcall agent --help",
+        "ROLLCALL_CERT_DIR, ROLLCALL_CERTS_DIR",
+        "ROLCALL_CERTS_DIR, ROLLCALL_CERTS_DIR",
+        "ROLLCALL-CERTS-DIR, ROLLCALL_CERTS_DIR",
+        "ETCD_CERTS_DIR, ROLLCALL_CERTS_DIR",
+        "ROLLCALL_JION, ROLLCALL_JOIN",
+        "rollcall_join, ROLLCALL_JOIN",
+        "ETCD_JOIN, ROLLCALL_JOIN",
+        "ETCD_DATADIR, ETCD_DATA_DIR",
+        "ETCD_NMAE, ETCD_NAME",
+        "ROLLCALL_SERVICE, ROLLCALL_APP_NAME",
+        "ROLLCALL_SERVICE_ZONE, ROLLCALL_APP_ZONE",
+        "ROLLCALL_CHECK, ROLLCALL_APP_CHECK",
+        "ROLLCALL_TAGS, ROLLCALL_APP_TAGS",
+        "ROLLCALL_PORT, ROLLCALL_APP_PORT",
+        "ROLLCALL_JAVA_OPTIONS, ROLLCALL_JAVA_OPTS",
+        "ROLLCALL_TLS_DIRECTORY,",
     })
-    void warnsOfUnknownVariables(String name, String hint) throws ConfigException {
+    void refusesUnknownVariables(String name, @Nullable String meant) {
         assertEquals(
-                List.of(name + " is unknown and ignored: " + hint),
-                load("", Map.of(name, "secret")).log().warnings());
+                "unknown variable " + name + ": " + (meant == null ? "correct its name" : "rename it to " + meant)
+                        + ", or unset it",
+                refused("", Map.of(name, "secret")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"ROLLCALL_ENDPOINT", "ROLLCALL_ADDR", "ETCDCTL_ENDPOINT", "rollcall_endpoints", "ROLLCALL_TOKN"})
+    void commandsRefuseUnknownVariables(String name) {
+        assertThrows(ConfigException.class, () -> Variables.checkForCommand(Map.of(name, "a:1")));
     }
 
     @Test
-    void variablesOfOtherProgramsCauseNoWarning() throws ConfigException {
+    void commandsAcceptVariablesOfAgentsAndOtherPrograms() throws ConfigException {
+        Variables.checkForCommand(Map.of(
+                "ROLLCALL_JOIN", "a:1",
+                "ETCD_DATADIR", "d",
+                "ETCDCTL_API", "3",
+                "ETCDCTL_DIAL_TIMEOUT", "3s",
+                "ETCDCTL_ENDPOINT", "a:1",
+                "ETCDCTL_ENDPOINTS", "a:1"));
+    }
+
+    private static String refused(String line, Map<String, String> environment) {
+        return assertThrows(ConfigException.class, () -> load(line, environment))
+                .line();
+    }
+
+    @Test
+    void variablesOfOtherProgramsAreHarmless() throws ConfigException {
         Map<String, String> environment = new HashMap<>(Map.of(
                 "ROLLCALL_JAVA_OPTS", "-Xmx1g",
                 "ROLLCALL_ENDPOINTS", "a:1",
@@ -63,18 +93,46 @@ class TypedFlagsTest {
                 "ROLLCALL_LOG_OUTPUT", "stdout",
                 "ETCD_VERSION", "3.7",
                 "ETCDCTL_API", "3"));
-        for (String service : List.of("ROLLCALL", "ROLLCALL_PEERS", "ROLLCALL_APP", "ETCD")) {
+        for (String name : List.of(
+                "ROLLCALL_AGENTS",
+                "ROLLCALL_CA_FILE",
+                "ROLLCALL_REGISTRATION_META_TEAM",
+                "ROLLCALL_CACHEDIRECTORY",
+                "ROLLCALL_VERSION",
+                "ROLLCALL_READY_FILE",
+                "rollcall_measured",
+                "rollcall_home",
+                "rollcall_lib",
+                "ROLE",
+                "ROLLOUT",
+                "ETCD_HOME",
+                "ETCD_CONF_FILE",
+                "ETCD_CONF_DIR",
+                "ETCD_BASE_DIR",
+                "ETCD_BIN_DIR",
+                "ETCD_TMP_DIR",
+                "ETCD_VOLUME_DIR",
+                "ETCD_DAEMON_USER",
+                "ETCD_ON_K8S",
+                "ETCD_CLUSTER_DOMAIN",
+                "ETCD_UNSUPPORTED_ARCH",
+                "ETCD_ENDPOINTS")) {
+            environment.put(name, "x");
+        }
+        for (String service : List.of("ROLLCALL", "ROLLCALL_HEADLESS", "ROLLCALL_PEERS", "ROLLCALL_APP", "ETCD")) {
             environment.putAll(Map.of(
                     service + "_SERVICE_HOST", "10.96.0.1",
                     service + "_SERVICE_PORT", "53",
                     service + "_SERVICE_PORT_DNS_UDP", "53",
                     service + "_PORT", "udp://10.96.0.1:53",
                     service + "_PORT_53_UDP", "udp://10.96.0.1:53",
+                    service + "_NAME", "/web/rollcall",
+                    service + "_ENV_ROLLCALL_DATA_DIR", "/data/rollcall",
                     service + "_PORT_2379_TCP_PROTO", "tcp",
                     service + "_PORT_2379_TCP_PORT", "2379",
                     service + "_PORT_2379_TCP_ADDR", "10.96.0.1"));
         }
-        assertEquals(List.of(), load("", environment).log().warnings());
+        assertEquals("ROLLCALL_LOG_OUTPUT=stdout\n", load("", environment).log().flags());
     }
 
     @Test
@@ -104,10 +162,9 @@ class TypedFlagsTest {
     }
 
     @Test
-    void warnsOfQuotesThatNoShellHasRemoved() throws ConfigException {
-        String warnings =
-                load("", Map.of("ROLLCALL_NAME", "\"n1\"")).log().warnings().toString();
-        assertTrue(warnings.contains("ROLLCALL_NAME: the quotes are part of the value"), warnings);
+    void refusesQuotesThatNoShellHasRemoved() {
+        String error = refused("", Map.of("ROLLCALL_NAME", "\"n1\""));
+        assertTrue(error.startsWith("ROLLCALL_NAME: the quotes are part of the value"), error);
     }
 
     @Test
@@ -121,7 +178,6 @@ class TypedFlagsTest {
         AgentConfig etcd = load("--listen-client-urls http://a:1 --listen-client-urls http://b:1");
         assertEquals(
                 List.of(new HttpUrl("a", 1), new HttpUrl("b", 1)), etcd.listen().clientUrls());
-        assertEquals(1, etcd.log().warnings().size(), "etcd uses only the last one");
     }
 
     @Test
@@ -130,25 +186,11 @@ class TypedFlagsTest {
         assertEquals(
                 List.of(new HttpUrl("a", 2), new HttpUrl("0.0.0.0", 1)),
                 config.listen().clientUrls());
-        assertTrue(config.log().warnings().toString().contains("http://a:1 is ignored"));
         assertEquals(
                 List.of(new HttpUrl("a", 1, true)),
                 load("--auto-tls --listen-client-urls http://a:1 --listen-client-urls https://a:1")
                         .listen()
                         .clientUrls());
-    }
-
-    @Test
-    void warnsOfRepeatedValuesThatDoNotCount() throws ConfigException {
-        assertEquals(
-                List.of("--name is repeated, and only its last value counts: remove the others"),
-                load("--name a --name b --name c").log().warnings());
-        assertEquals(List.of(), load("--name a --name a").log().warnings());
-        assertEquals(
-                List.of("--service-meta: the key k is repeated, and only its last value counts: remove the others"),
-                load("--service a --service-port 1 --service-meta k=1 --service-meta k=2")
-                        .log()
-                        .warnings());
     }
 
     @Test
