@@ -153,13 +153,58 @@ class LostAddressIT {
     }
 
     @Test
-    void peerPortLeavesTheWildcardWhenItsAddressAppears() throws Exception {
+    void peerPortBehindNatNeedsItsFlag() throws Exception {
         AgentProcess voter = agent("--initial-advertise-peer-urls=http://10.8.0.5:2380");
         voter.start();
+        assertEquals(1, voter.awaitExit(), voter::log);
+        assertTrue(voter.log().contains("behind NAT, set --listen-peer-urls"), voter::log);
+        add("10.8.0.6");
+        voter.withArguments("--listen-peer-urls=http://10.8.0.6:2380").start();
         awaitReady(LOCAL);
-        assertTrue(voter.log().contains("set --listen-peer-urls"), voter::log);
+        assertEquals(Set.of("tcp 10.8.0.6:2380"), listeners());
+    }
+
+    /** As in Kubernetes, the name has the address of an earlier pod at first. The second voter keeps the first from a quorum. */
+    @Test
+    void peerPortListensOnlyWhereItsNameResolves() throws Exception {
+        add("10.8.0.5", "10.8.0.6");
+        network.setAddresses(Map.of("n0.test", List.of(IsolatedNetwork.DEAD)));
+        AgentProcess voter = agent("--initial-cluster=n0=http://n0.test:2380,n1=http://10.8.0.6:2390");
+        voter.start();
+        voter.await(
+                "waits for its name",
+                () -> voter.log().contains("its port stays closed")
+                        || !listeners().isEmpty());
+        assertEquals(Set.of(), listeners());
+        for (String address : List.of("10.8.0.5", "10.8.0.6")) {
+            network.setAddresses(Map.of("n0.test", List.of(IsolatedNetwork.DEAD, address)));
+            Await.until("the port is at " + address, () -> listeners().equals(Set.of("tcp " + address + ":2380")));
+        }
+    }
+
+    /** Debian's /etc/hosts gives the host name a loopback address. */
+    @Test
+    void refusesPeerNameThatOtherMembersCannotReach() throws Exception {
+        network.setAddresses(Map.of("n0.test", List.of("127.0.1.1")));
+        AgentProcess voter =
+                agent("--initial-cluster=n0=http://n0.test:2380,n1=http://" + IsolatedNetwork.DEAD + ":2380");
+        voter.start();
+        assertEquals(1, voter.awaitExit(), voter::log);
+        assertTrue(voter.log().contains("correct /etc/hosts, or set --listen-peer-urls"), voter::log);
+    }
+
+    @Test
+    void otherPortsListenOnlyWhereTheirNameResolves() throws Exception {
         add("10.8.0.5");
-        Await.until("the port has one address", () -> listeners().equals(Set.of("tcp 10.8.0.5:2380")));
+        network.setAddresses(Map.of("n0.test", List.of("10.8.0.5")));
+        agent(
+                        "--initial-cluster=n0=http://n0.test:2380",
+                        "--listen-client-urls=http://n0.test:2379",
+                        "--listen-metrics-urls=http://n0.test:2381",
+                        "--dns-listen=n0.test:8600")
+                .start();
+        awaitReady("http://10.8.0.5:2379");
+        assertEquals(ports("10.8.0.5"), listeners());
     }
 
     private AgentProcess agent(String... flags) {

@@ -8,16 +8,13 @@ import dev.rollcall.storage.member.MemberTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
- * Determines the URLs at which a member listens and is reachable. What the flags leave open follows from the member's
+ * Determines the URLs at which a member is reachable. What the flags leave open follows from the member's
  * peer URL in the member list, because other hosts already use that one. An address that this host has lost is replaced
  * in all URLs. Any thread.
  */
 public record MemberAddress(MemberConfig config, MemberTable members, long self, ReplacedAddresses movedAddresses) {
-    private static final String ANY_ADDRESS = "0.0.0.0";
-
     /** Checks the addresses of the host, and saves them. Blocks. */
     void refresh() {
         List<HttpUrl> used = new ArrayList<>(storedPeerUrls());
@@ -48,18 +45,6 @@ public record MemberAddress(MemberConfig config, MemberTable members, long self,
     /** The peer URLs from the member list, else {@code --initial-advertise-peer-urls}. */
     List<HttpUrl> peerUrls() {
         return movedAddresses.current(storedPeerUrls());
-    }
-
-    /** {@code --listen-peer-urls}; by default the addresses in these peer URLs, or all addresses if the host never had them. */
-    List<HttpUrl> listenPeerUrls(List<HttpUrl> peerUrls) {
-        List<HttpUrl> given = config.urls().listenPeers();
-        Stream<HttpUrl> urls = given.isEmpty()
-                ? peerUrls.stream().map(url -> isLocal(url.host()) ? url : url.withHost(ANY_ADDRESS))
-                : given.stream();
-        return urls.flatMap(
-                        url -> movedAddresses.listenHosts(url.host()).stream().map(url::withHost))
-                .distinct()
-                .toList();
     }
 
     boolean isLocal(String host) {

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.member.membership;
 
 import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.member.api.Proposer;
 import dev.rollcall.agent.member.api.ReadIndex;
 import dev.rollcall.agent.member.peer.Peers;
@@ -14,7 +13,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +30,7 @@ public final class MemberPublisher {
     private final Vertx vertx;
     private final String name;
     private final MemberAddress address;
+    private final PeerListenUrls listenUrls;
     private final Peers peers;
     private final ReadIndex readIndex;
     private final Proposer proposer;
@@ -39,6 +39,7 @@ public final class MemberPublisher {
     /** The replaced addresses when this member last connected to its peers. */
     private volatile Map<String, String> dialedWith = Map.of();
 
+    private volatile @Nullable String lastProblem;
     private String lastListenError = "";
     private String lastError = "";
     private volatile boolean stopped;
@@ -47,6 +48,7 @@ public final class MemberPublisher {
         this.vertx = vertx;
         this.name = address.config().name();
         this.address = address;
+        this.listenUrls = new PeerListenUrls(address);
         this.peers = peers;
         this.readIndex = readIndex;
         this.proposer = proposer;
@@ -58,17 +60,16 @@ public final class MemberPublisher {
         address.movedAddresses().refresh(startUrls.stream().map(HttpUrl::host).toList());
         address.refresh();
         dialedWith = address.movedAddresses().replacements();
-        for (HttpUrl url : startUrls) {
-            if (address.config().urls().listenPeers().isEmpty()
-                    && HostAddress.isExternal(url.host())
-                    && !address.isLocal(url.host())) {
-                log.warn(
-                        "the peer port listens on all addresses, as behind NAT, because this host never had the address of"
-                                + " {}: set --listen-peer-urls to choose one",
-                        url);
-            }
+        PeerListenUrls.Result first = listenUrls.of(startUrls);
+        return first.mayPass() ? listen(first) : Future.failedFuture(new IllegalStateException(first.problem()));
+    }
+
+    private Future<Void> listen(PeerListenUrls.Result wanted) {
+        if (wanted.problem() != null && !wanted.problem().equals(lastProblem)) {
+            log.warn("{}", wanted.problem());
         }
-        return peers.listen(address.listenPeerUrls(startUrls));
+        lastProblem = wanted.problem();
+        return peers.listen(wanted.urls());
     }
 
     public void start() {
@@ -96,8 +97,14 @@ public final class MemberPublisher {
         if (stopped) {
             return;
         }
-        vertx.executeBlocking(Executors.callable(address::refresh))
-                .compose(v -> peers.listen(address.listenPeerUrls(startUrls)))
+        // Unordered, so that a slow name server delays no other blocking task.
+        vertx.executeBlocking(
+                        () -> {
+                            address.refresh();
+                            return listenUrls.of(startUrls);
+                        },
+                        false)
+                .compose(this::listen)
                 .onComplete(v -> lastListenError = "", this::logListenError)
                 .onComplete(v -> {
                     redialIfMoved();

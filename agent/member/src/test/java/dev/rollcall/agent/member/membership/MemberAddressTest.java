@@ -45,9 +45,8 @@ class MemberAddressTest {
     }
 
     @Test
-    void listensAtAllAddressesIfPeerUrlIsNotLocal() throws ConfigException {
-        assertEquals(List.of(new HttpUrl("0.0.0.0", 2380)), listenPeerUrls(of(REMOTE_URL)));
-        assertEquals(List.of(new HttpUrl("0.0.0.0", 2380)), listenPeerUrls(of("http://n1:2380")));
+    void listensOnlyAtAddressOfPeerUrl() throws ConfigException {
+        assertEquals(List.of(), listenPeerUrls(of(REMOTE_URL)));
         assertEquals(List.of(new HttpUrl("127.0.0.1", 2381)), listenPeerUrls(of("http://127.0.0.1:2381")));
     }
 
@@ -94,7 +93,7 @@ class MemberAddressTest {
     }
 
     private static List<HttpUrl> listenPeerUrls(MemberAddress address) {
-        return address.listenPeerUrls(address.storedPeerUrls());
+        return new PeerListenUrls(address).of(address.storedPeerUrls()).urls();
     }
 
     private MemberAddress of(String peerUrl) throws ConfigException {
