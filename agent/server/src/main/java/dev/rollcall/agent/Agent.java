@@ -438,7 +438,8 @@ public final class Agent {
             Components created, GatewayRoutes gateway, DiagnosticsRoutes diagnostics) {
         Router router = Router.router(vertx);
         MemberList members = new MemberList(created.discovery().ownBackend(), created.probes());
-        OperatorRoutes.mount(vertx, router, config.hostNames(), created.health(), metrics, members);
+        RouteGuard guard = new RouteGuard(created.discovery().gate());
+        OperatorRoutes.mount(vertx, router, config.hostNames(), guard::mountOn, created.health(), metrics, members);
         created.discovery().mountOn(router);
         diagnostics.mountOn(router);
         MonitorRoute.mountOn(router, created.discovery()::requireRoot);
@@ -447,7 +448,7 @@ public final class Agent {
         page.mountOn(router);
         Handler<HttpServerRequest> handler = router;
         for (LookupShortcut.Route lookup : created.discovery().lookups()) {
-            handler = new LookupShortcut(vertx, config.hostNames(), lookup, handler);
+            handler = new LookupShortcut(vertx, config.hostNames(), guard::mountOn, lookup, handler);
         }
         return handler;
     }

@@ -23,6 +23,7 @@ import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.RegistryCapacity;
 import dev.rollcall.agent.discovery.definition.ServiceSource;
 import dev.rollcall.agent.discovery.registration.Registrar;
+import dev.rollcall.agent.dns.DnsAccess;
 import dev.rollcall.agent.dns.DnsServer;
 import dev.rollcall.agent.eureka.EurekaRoutes;
 import dev.rollcall.agent.grpc.CallHandler;
@@ -33,6 +34,7 @@ import dev.rollcall.agent.http.discovery.ForecastRoutes;
 import dev.rollcall.agent.http.discovery.SiteRoutes;
 import dev.rollcall.agent.http.history.HistoryRoutes;
 import dev.rollcall.agent.join.ListOwner;
+import dev.rollcall.agent.join.SavedAuthentication;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.keyvalue.VoterQueue;
 import dev.rollcall.agent.runtime.RuntimeFiles;
@@ -83,6 +85,7 @@ final class Discovery {
     private static final String SAVED_SERVICES = "services.json";
     private static final String USED_SERVICES = "used-services";
     private static final String SAVED_LISTS = "saved-lists";
+    private static final String SAVED_AUTHENTICATION = "authentication.json";
     /** The package creates this file during an upgrade if it cannot run {@code rollcall handover}. */
     private static final String HANDOVER_FILE = "rollcall-handover";
     /** Lookups of this many checks that are registered at runtime can run in parallel. */
@@ -138,12 +141,12 @@ final class Discovery {
 
         boolean mayHoldStore = config.identity().role() != ConfiguredRole.CLIENT;
 
-        OwnUsers users = OwnUsers.of(role, config.auth());
+        OwnUsers users = OwnUsers.of(role, config.auth(), mayHoldStore);
         AgentUsers ofAgent = users.users();
         this.own = ofAgent.agent();
         boolean userNames = config.tls().userNames();
         AccessPolicy policy =
-                new AccessPolicy(config.auth().anonymous(), config.auth().readPermission(), userNames);
+                new AccessPolicy(config.auth().anonymous(), users.lendsAgent(), config.auth().readPermission(), userNames);
         this.gate = new Gate(vertx, policy, ofAgent, metrics);
         this.capacity =
                 new RegistryCapacity(agentId, role::holdsStore, () -> registry().table());
@@ -155,12 +158,14 @@ final class Discovery {
         registry.services().setNote(settings.statusNote());
         EndpointTable table = registry.table();
         limitTable(table, config, role);
-        this.savedLists = config.identity().role() == ConfiguredRole.VOTER
-                ? null
-                : new SavedLists(
-                        table,
-                        config.storage().dataDir().resolve(SAVED_LISTS),
-                        new ListOwner(config, gate, role::reachAnyMember, FirstList::isRefusal));
+        if (config.identity().role() == ConfiguredRole.VOTER) {
+            this.savedLists = null;
+        } else {
+            Path data = config.storage().dataDir();
+            ListOwner owner = new ListOwner(config, gate, role::reachAnyMember, FirstList::isRefusal);
+            SavedAuthentication.keep(vertx, data.resolve(SAVED_AUTHENTICATION), owner.name(), ofAgent.authentication());
+            this.savedLists = new SavedLists(table, data.resolve(SAVED_LISTS), owner);
+        }
         this.catalog = catalog(vertx, config, role, users, table);
         HeapPool pool = HeapPool.ofThisProcess();
 
@@ -217,7 +222,7 @@ final class Discovery {
         EndpointTable table = registry.table();
         Registrar registrar = operations.registrar();
         NodeList nodes = operations.nodes();
-        var names = dns.serve(table, catalog.names(nodes), gate.readableByDns(vertx));
+        var names = dns.serve(table, catalog.names(nodes), new DnsAccess(gate.readableByDns(vertx), gate::showsMetadataByDns));
         String roleName = config.identity().role().name().toLowerCase(Locale.ROOT);
         AgentView view = new AgentView(
                 info.name(),
@@ -245,7 +250,7 @@ final class Discovery {
                 historyRoutes::mountOn,
                 consul::mountOn,
                 consulKeys::mountOn,
-                dns.httpRoute()::mountOn,
+                dns.httpRoute(gate)::mountOn,
                 new SiteRoutes(table, catalog, operations.reader(), gate)::mountOn,
                 new ForecastRoutes(table, catalog, operations.agentRoutes(), gate)::mountOn,
                 operations::mountOn);

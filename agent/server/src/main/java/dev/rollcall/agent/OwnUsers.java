@@ -21,16 +21,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * The backends with which an agent calls the store as its own users.
  *
+ * @param lendsAgent whether callers without credentials may act as the user of the agent: it is not that of the voters
  * @param lookups reads the services; null if the user of the agent does
  * @param lookupToken returns the token with which the services are read
  */
 record OwnUsers(
-        AgentUsers users, @Nullable Backend lookups, Supplier<@Nullable String> lookupToken, KvRoutes.Stores consul) {
+        AgentUsers users, boolean lendsAgent, @Nullable Backend lookups, Supplier<@Nullable String> lookupToken, KvRoutes.Stores consul) {
     private static final Caller VOTER =
             new Caller(Caller.Kind.AGENT, Caller.AGENT.address(), null, TokenFormats.VOTER_USER);
 
-    static OwnUsers of(AgentRole role, AgentConfig.Auth config) {
+    static OwnUsers of(AgentRole role, AgentConfig.Auth config, boolean mayHoldStore) {
         AgentConfig.Credentials user = config.agent();
+        // A client agent without a user has no permissions to lend, and the store says so.
+        boolean lends = user == null ? !mayHoldStore : !user.user().equals(TokenFormats.VOTER_USER);
         Backend agent = agent(role, user);
         Backend reader = config.reader() == null ? null : AgentRole.as(config.reader(), role.ownBackend());
         AuthenticationState state =
@@ -39,11 +42,11 @@ record OwnUsers(
         AgentUsers users = new AgentUsers(
                 state, user == null ? TokenFormats.VOTER_USER : user.user(), observed, reader, role.backend());
         EitherUser lookups = reader == null ? null : new EitherUser(observed, reader);
-        Backend anonymous = AgentRole.as(config.reader() == null ? user : config.reader(), role.backend());
+        Backend anonymous = AgentRole.as(config.reader() == null && lends ? user : config.reader(), role.backend());
         List<Backend> own = reader == null ? List.of(agent) : List.of(agent, reader);
         KvRoutes.Stores consul = new KvRoutes.Stores(role.backend(), anonymous, reader != null, own);
         return new OwnUsers(
-                users, lookups, () -> token(lookups == null || lookups.usesFirst() ? agent : reader), consul);
+                users, lends, lookups, () -> token(lookups == null || lookups.usesFirst() ? agent : reader), consul);
     }
 
     private static @Nullable String token(@Nullable Backend backend) {

@@ -55,6 +55,15 @@ public final class CertificateNames {
         return name;
     }
 
+    /** Whether the peer has a verified certificate. A server asks for one only if it verifies it. */
+    public static boolean isCertified(@Nullable SSLSession session) {
+        try {
+            return session != null && session.getPeerCertificates().length > 0;
+        } catch (SSLPeerUnverifiedException withoutCertificate) {
+            return false;
+        }
+    }
+
     /** The DNS names among the subject's alternative names, which may begin with {@code *.}. */
     public static List<String> dnsNames(X509Certificate certificate) {
         return alternativeNames(certificate, DNS_NAME);

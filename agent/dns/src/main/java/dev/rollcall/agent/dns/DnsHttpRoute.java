@@ -3,8 +3,11 @@ package dev.rollcall.agent.dns;
 import dev.rollcall.agent.api.http.AllowedMethods;
 import dev.rollcall.agent.api.http.Bodies;
 import dev.rollcall.agent.api.http.Problem;
+import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.discovery.access.Gate;
+import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.registry.dns.DnsQuery;
-import dev.rollcall.registry.dns.DnsResponse;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Context;
@@ -21,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * DNS over HTTPS (RFC 8484) at {@code /dns-query}. Thread-safe: one object can serve the routers of several event
  * loops.
  */
-public record DnsHttpRoute(DnsService service) {
+public record DnsHttpRoute(DnsService service, Gate gate) {
     private static final String PATH = "/dns-query";
     private static final String MESSAGE = "application/dns-message";
     private static final int INITIAL_RESPONSE_BYTES = 512;
@@ -29,7 +32,8 @@ public record DnsHttpRoute(DnsService service) {
     private static final int BASE64_GROUP_BYTES = 3;
 
     public void mountOn(Router router) {
-        router.get(PATH).method(HttpMethod.HEAD).handler(this::get);
+        router.get(PATH).method(HttpMethod.HEAD).handler(ApiRequest.handler(gate::identifyLookup)).handler(this::get);
+        router.post(PATH).handler(ApiRequest.handler(gate::identifyLookup));
         router.post(PATH)
                 .failureHandler(DnsHttpRoute::fail)
                 .handler(BodyHandler.create(false).setBodyLimit(DnsQuery.MAX_BYTES))
@@ -77,7 +81,8 @@ public record DnsHttpRoute(DnsService service) {
             return;
         }
         Context loop = context.vertx().getOrCreateContext();
-        service.handle(query, DnsResponse.MAX_TCP_BYTES, Unpooled.buffer(INITIAL_RESPONSE_BYTES), (response, ttl) -> {
+        ReadScope scope = ReadScope.of(ApiRequest.of(context));
+        service.handle(query, scope, Unpooled.buffer(INITIAL_RESPONSE_BYTES), (response, ttl) -> {
             Buffer body = Buffer.buffer(ByteBufUtil.getBytes(response));
             loop.runOnContext(v -> send(context, body, ttl));
         });
@@ -105,7 +110,9 @@ public record DnsHttpRoute(DnsService service) {
      * malformed: curl -d declares any body as a form.
      */
     private static void fail(RoutingContext context) {
-        if (!isMessage(context)) {
+        if (context.failure() instanceof RejectedException) {
+            context.next();
+        } else if (!isMessage(context)) {
             unsupported(context);
         } else if (context.statusCode() == 413) {
             tooLarge(context);

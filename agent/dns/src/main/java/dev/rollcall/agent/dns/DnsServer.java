@@ -3,6 +3,7 @@ package dev.rollcall.agent.dns;
 import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.base.net.ListenerSet;
+import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.registry.dns.DnsCatalog;
 import dev.rollcall.registry.dns.DnsQuery;
@@ -106,20 +107,18 @@ public final class DnsServer {
      * Starts to resolve service names from an endpoint table and returns the resolver. Before that, queries for these
      * names get SERVFAIL.
      *
-     * @param readable the services that the listeners show; null for all
      * @return the resolver of all services
      */
-    public DnsResolver serve(Lookup lookup, DnsCatalog catalog, @Nullable Function<String, Future<Boolean>> readable) {
-
+    public DnsResolver serve(Lookup lookup, DnsCatalog catalog, DnsAccess access) {
         zone.setDatacenterListener(new OtherDatacenters(lookup.directory().own()));
         DnsResolver resolver = new DnsResolver(zone, lookup, catalog, config.ttlSeconds());
-        service.serve(readable == null ? resolver : resolver.restrictedTo(readable), lookup::directory);
+        service.serve(resolver, lookup::directory, access);
         return resolver;
     }
 
     /** Returns the route {@code /dns-query}. */
-    public DnsHttpRoute httpRoute() {
-        return new DnsHttpRoute(service);
+    public DnsHttpRoute httpRoute(Gate gate) {
+        return new DnsHttpRoute(service, gate);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.dns;
 
+import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.registry.dns.DnsAnswer;
 import dev.rollcall.registry.dns.DnsQuery;
 import dev.rollcall.registry.dns.DnsResolver;
@@ -11,6 +12,7 @@ import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.netty.util.concurrent.EventExecutor;
 import io.vertx.core.Future;
+import java.net.InetSocketAddress;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -20,12 +22,17 @@ final class DnsService {
     /** Offset of the number of answers in the header of a message. */
     private static final int ANSWER_COUNT_AT = 6;
 
+    private static final DnsRecordType NO_RECORDS = DnsRecordType.valueOf(10);
+
     private final DnsZone zone;
     private final @Nullable Forwarder forwarder;
     private final @Nullable Forwarder fallback;
     private final DnsMetrics metrics;
     private volatile Supplier<SiteDirectory> sites = () -> SiteDirectory.of("");
     private volatile @Nullable DnsResolver resolver;
+    private volatile DnsAccess access = DnsAccess.OPEN;
+    /** The part of {@link #resolver} that the listeners show. */
+    private volatile @Nullable DnsResolver ofListeners;
 
     /** Receives the response to a query. */
     interface ResponseHandler {
@@ -66,24 +73,41 @@ final class DnsService {
     }
 
     /** Starts to resolve service names from an endpoint table. Before that, queries for these names fail. */
-    void serve(DnsResolver table, Supplier<SiteDirectory> known) {
+    void serve(DnsResolver table, Supplier<SiteDirectory> known, DnsAccess shown) {
         sites = known;
+        access = shown;
         resolver = table;
+        ofListeners = shown.readable() == null ? table : table.restrictedTo(shown.readable());
     }
 
     /**
-     * Resolves a query.
+     * Resolves a query of a listener, whose client has no credentials.
      *
      * @param limit maximum size of the response in bytes
      * @param out buffer that the response is appended to
      */
-    void handle(DnsQuery query, int limit, ByteBuf out, ResponseHandler handler) {
-        Request request = new Request(query, limit, out, handler, System.nanoTime());
+    void handle(DnsQuery query, InetSocketAddress client, int limit, ByteBuf out, ResponseHandler handler) {
+        DnsResolver table = ofListeners;
+        boolean concealed = query.type().equals(DnsRecordType.TXT)
+                && !access.showsMetadata().test(client.getAddress().isLoopbackAddress());
+        handle(new Request(query, limit, out, handler, System.nanoTime()), table, concealed);
+    }
+
+    /** Resolves a query over HTTP, from the services that its caller may read. */
+    void handle(DnsQuery query, ReadScope scope, ByteBuf out, ResponseHandler handler) {
+        DnsResolver table = resolver;
+        Request request = new Request(query, DnsResponse.MAX_TCP_BYTES, out, handler, System.nanoTime());
+        handle(request, table == null || scope.isOpen() ? table : table.restrictedTo(scope::allows), false);
+    }
+
+    /** @param concealed whether the query asks for metadata that its client does not get */
+    private void handle(Request request, @Nullable DnsResolver table, boolean concealed) {
+        DnsQuery query = request.query;
         if (fallback != null && isValid(query) && zone.isOfOtherCluster(query.name(), sites.get())) {
             forward(fallback, request, null);
             return;
         }
-        Future<@Nullable DnsAnswer> answer = resolve(query, isStream(limit));
+        Future<@Nullable DnsAnswer> answer = resolve(table, query, concealed, isStream(request.limit));
         if (answer.isComplete()) {
             resolved(request, answer.result());
         } else {
@@ -163,15 +187,16 @@ final class DnsService {
         metrics.dropped.increment();
     }
 
-    private Future<@Nullable DnsAnswer> resolve(DnsQuery query, boolean complete) {
+    private Future<@Nullable DnsAnswer> resolve(
+            @Nullable DnsResolver table, DnsQuery query, boolean concealed, boolean complete) {
         if (!isValid(query)) {
             return Future.succeededFuture(error(query, query.code()));
         }
-        DnsResolver table = resolver;
         if (table == null) {
             return Future.succeededFuture(zone.contains(query.name()) ? error(query, DnsResponseCode.SERVFAIL) : null);
         }
-        return table.lookUp(query.name(), query.type(), complete);
+        // No name has records of the type NULL, so the answer is that of a name without metadata.
+        return table.lookUp(query.name(), concealed ? NO_RECORDS : query.type(), complete);
     }
 
     private static DnsAnswer error(DnsQuery query, DnsResponseCode code) {

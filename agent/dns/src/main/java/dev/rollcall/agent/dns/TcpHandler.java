@@ -9,6 +9,7 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.timeout.IdleStateEvent;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,7 +57,8 @@ final class TcpHandler extends SimpleChannelInboundHandler<ByteBuf> {
         inFlight++;
         ByteBuf out = context.alloc().ioBuffer(INITIAL_RESPONSE_BYTES).writeZero(LENGTH_BYTES);
         ResponseHandler reply = (response, ttl) -> send(context, response);
-        service.handle(query, DnsResponse.MAX_TCP_BYTES, out, ResponseHandler.on(context.executor(), reply));
+        InetSocketAddress client = (InetSocketAddress) context.channel().remoteAddress();
+        service.handle(query, client, DnsResponse.MAX_TCP_BYTES, out, ResponseHandler.on(context.executor(), reply));
         readNext(context);
     }
 

@@ -53,7 +53,7 @@ class LateAnswerTest {
     void sendsDatagramWhoseListArrivesWhileTheSocketIsRead() throws Exception {
         DnsZone zone = new DnsZone("rollcall");
         DnsService service = new DnsService(zone, null, null, new DnsMetrics(new Metrics()));
-        service.serve(new DnsResolver(zone, lists, lists, 0), lists::directory);
+        service.serve(new DnsResolver(zone, lists, lists, 0), lists::directory, DnsAccess.OPEN);
         ChannelInboundHandlerAdapter arrival = new ChannelInboundHandlerAdapter() {
             @Override
             public void channelRead(ChannelHandlerContext context, Object query) {
@@ -89,7 +89,7 @@ class LateAnswerTest {
         List<HostPort> listen = List.of(new HostPort(HOST.getHostAddress(), port));
         DnsServer server = new DnsServer(
                 new DnsConfig(listen, "rollcall", 0, List.of(), DnsBalance.ROUND_ROBIN, List.of()), new Metrics());
-        server.serve(lists, lists, null);
+        server.serve(lists, lists, DnsAccess.OPEN);
         Await.value(server.open());
         int count = 20 * TcpHandler.MAX_FORWARDED;
         try (Socket client = new Socket(HOST, port)) {

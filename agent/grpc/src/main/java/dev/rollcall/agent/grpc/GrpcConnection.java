@@ -6,7 +6,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
-import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.codec.http2.AbstractHttp2ConnectionHandlerBuilder;
 import io.netty.handler.codec.http2.DefaultHttp2Connection;
 import io.netty.handler.codec.http2.DefaultHttp2RemoteFlowController;
@@ -429,9 +428,11 @@ final class GrpcConnection extends Http2ConnectionHandler {
     // What calls need of their connection.
 
     boolean isLocal() {
-        return channel().channel().remoteAddress() instanceof InetSocketAddress inet
-                ? inet.getAddress().isLoopbackAddress()
-                : channel().channel().localAddress() instanceof DomainSocketAddress;
+        return ConnectionOrigin.isLocal(channel().channel());
+    }
+
+    boolean isCertified() {
+        return ConnectionOrigin.isCertified(channel().channel());
     }
 
     String remoteAddress() {

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.grpc;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * Serves repeated GET requests of an HTTP/1.1 connection from the {@link ResponseCache}, between Netty's codec and the Vert.x server.
  *
  * <p>A response is cached only if its route allows that with {@link ClientConnections#cacheResponse}, and it is used only for a request
- * with the same URI and headers. That request would pass the same checks, so this class repeats none of them. In every other case the
+ * with the same URI and headers, from the same kind of client. That request would pass the same checks, so this class repeats none of them. In every other case the
  * request goes to the Vert.x server: also while that owes a response, so that responses keep their order, and at any limit of the client
  * port. Runs on the event loop of the connection.
  */
@@ -56,6 +57,9 @@ final class ResponseCacheHandler extends ChannelDuplexHandler {
 
     /** What is written here bypasses the encoder. */
     private final ChannelHandlerContext encoder;
+
+    /** The start of each key: routes tell clients on this host, those with a certificate and all others apart. */
+    private final char origin;
 
     /** Requests that the Vert.x server has got, and whose response it has not completed. */
     private int inFlight;
@@ -91,6 +95,8 @@ final class ResponseCacheHandler extends ChannelDuplexHandler {
         this.timeouts = timeouts;
         this.limiter = limiter;
         this.encoder = encoder;
+        Channel channel = encoder.channel();
+        this.origin = (char) ('0' + (ConnectionOrigin.isLocal(channel) ? 1 : 0) + (ConnectionOrigin.isCertified(channel) ? 2 : 0));
     }
 
     /** Adds a handler to a connection that has the codec of HTTP/1.1, before its first request is decoded. */
@@ -148,12 +154,12 @@ final class ResponseCacheHandler extends ChannelDuplexHandler {
     }
 
     /** Returns the URI and the headers of a request; null if its response is never cached. */
-    private static @Nullable String key(HttpRequest request) {
+    private @Nullable String key(HttpRequest request) {
         if (!request.method().equals(HttpMethod.GET)
                 || !request.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
             return null;
         }
-        StringBuilder key = new StringBuilder(128).append(request.uri());
+        StringBuilder key = new StringBuilder(128).append(origin).append(request.uri());
         for (Map.Entry<String, String> header : request.headers()) {
             String name = header.getKey();
             if (!TRACING_HEADERS.contains(name.toLowerCase(Locale.ROOT))) {

@@ -68,6 +68,11 @@ public final class ServerCall {
         return connection.isLocal();
     }
 
+    /** Whether the client has presented a certificate that was verified. */
+    public boolean isCertified() {
+        return connection.isCertified();
+    }
+
     /** Common name of the client's certificate if it was verified; null if there is none. */
     public @Nullable String commonName() {
         return connection.commonName();
@@ -177,7 +182,7 @@ public final class ServerCall {
         }
     }
 
-    boolean isClosed() {
+    public boolean isClosed() {
         return status != null;
     }
 

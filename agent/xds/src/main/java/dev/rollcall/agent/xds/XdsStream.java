@@ -298,6 +298,9 @@ final class XdsStream implements CallListener {
             return;
         }
         if (result.succeeded()) {
+            if (state == State.UNIDENTIFIED && scope.isOpen()) {
+                scope.recheck(scope::coversAll, this::revoke);
+            }
             becomeIdleFrom(State.UNIDENTIFIED);
             orRefuse(() -> permit(asked, listed, result.result()));
         } else if (result.cause() instanceof RejectedException refusal
@@ -315,6 +318,11 @@ final class XdsStream implements CallListener {
         } else if (!scope.isOpen() || lacksSubsets) {
             recheckTimer = context.owner().setTimer(RECHECK_MS, id -> checkPermissions());
         }
+    }
+
+    private void revoke() {
+        call.close(new GrpcStatus(
+                GrpcStatus.UNAUTHENTICATED, "authentication is enabled: connect again with a valid token or a certificate"));
     }
 
     private void becomeIdleFrom(State expected) {
@@ -415,7 +423,9 @@ final class XdsStream implements CallListener {
     /** Sends one response. Clusters precede their assignments, which Envoy waits for after each change of a cluster. */
     private void send() {
         becomeIdleFrom(State.SENDING);
-        if (state == State.IDLE
+        if (scope.isOutdated()) {
+            revoke();
+        } else if (state == State.IDLE
                 && (sendList(ResourceType.CLUSTER) || sendList(ResourceType.LISTENER) || sendAssignments())) {
             sendLater();
         }

@@ -30,12 +30,16 @@ public final class LookupShortcut implements Handler<HttpServerRequest> {
         }
     }
 
-    /** @param others has the route too, for names that need decoding */
-    public LookupShortcut(Vertx vertx, List<String> hostNames, Route route, Handler<HttpServerRequest> others) {
+    /**
+     * @param guard mounts the check of callers
+     * @param others has the route too, for names that need decoding
+     */
+    public LookupShortcut(Vertx vertx, List<String> hostNames, Consumer<Router> guard, Route route, Handler<HttpServerRequest> others) {
         this.route = route;
         this.others = others;
         this.router = Router.router(vertx);
         OperatorRoutes.mountUrlCheck(router).handler(new HostHeaderFilter(hostNames));
+        guard.accept(router);
         route.mount().accept(router);
     }
 

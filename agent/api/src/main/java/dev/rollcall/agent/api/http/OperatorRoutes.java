@@ -44,16 +44,19 @@ public final class OperatorRoutes {
      * all routes mounted later.
      *
      * @param hostNames names that the {@code Host} header may have
+     * @param guard mounts the check of callers, which also applies to all routes mounted later
      */
     public static void mount(
             Vertx vertx,
             Router router,
             List<String> hostNames,
+            Consumer<Router> guard,
             BackendHealth health,
             Metrics metrics,
             MemberList members) {
         mountAlways(vertx, router, health, metrics);
         router.route().handler(new HostHeaderFilter(hostNames));
+        guard.accept(router);
         router.get("/v1/members").handler(members::respond);
         router.route("/v1/members").handler(AllowedMethods.refuse("GET", Problem::send));
         // Few agents get this request, so the document is not kept. Concurrent requests share one copy.

@@ -14,13 +14,13 @@ class LookupShortcutTest {
         var route = new LookupShortcut.Route(
                 "/s/", router -> router.get("/s/:name").handler(context -> context.end("lookup")));
         var shortcut = new LookupShortcut(
-                vertx, List.of(), route, request -> request.response().end("other"));
+                vertx, List.of(), unguarded -> {}, route, request -> request.response().end("other"));
         var withId = new LookupShortcut.Route(
                 HttpMethod.PUT,
                 "/s/",
                 "/i/",
                 router -> router.put("/s/:name/i/:id").handler(context -> context.end("put")));
-        var both = new LookupShortcut(vertx, List.of(), withId, shortcut);
+        var both = new LookupShortcut(vertx, List.of(), unguarded -> {}, withId, shortcut);
         outer.route().handler(context -> both.handle(context.request()));
     }
 

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.base.net;
 
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** The headers of proxies and of health checks, which connect from this host for another caller. */
@@ -24,5 +25,22 @@ public final class RelayHeaders {
      */
     public static boolean isRelayed(Predicate<String> hasHeader) {
         return NAMES.stream().anyMatch(hasHeader);
+    }
+
+    /**
+     * Returns which headers a call has, without the {@code x-forwarded-for} that Envoy adds to its own calls: a single address of
+     * this host. A proxy would have added the address of its client.
+     *
+     * @param headers returns the values of a name in lower case
+     */
+    public static Predicate<String> withoutEnvoysOwn(Function<String, List<CharSequence>> headers) {
+        return name -> {
+            List<CharSequence> values = headers.apply(name);
+            boolean own = name.equals("x-forwarded-for")
+                    && values.size() == 1
+                    && !headers.apply("x-envoy-internal").isEmpty()
+                    && HostAddress.isAssigned(values.get(0).toString());
+            return !values.isEmpty() && !own;
+        };
     }
 }

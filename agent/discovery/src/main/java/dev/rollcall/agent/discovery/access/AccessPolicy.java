@@ -6,12 +6,13 @@ import java.util.function.Predicate;
 /**
  * What an agent asks of callers while authentication is enabled.
  *
- * @param anonymous where callers without credentials act as the user of the agent
+ * @param anonymous where callers need no credentials for lookups
+ * @param lendsUser whether those callers also act as the user of the agent; never as that of the voters
  * @param readPermission whether lookups need read permission
  * @param userNames whether the common name of a client certificate is the name of a user
  */
-public record AccessPolicy(Hosts anonymous, boolean readPermission, boolean userNames) {
-    public static final AccessPolicy DEFAULT = new AccessPolicy(Hosts.LOCAL, false, false);
+public record AccessPolicy(Hosts anonymous, boolean lendsUser, boolean readPermission, boolean userNames) {
+    public static final AccessPolicy DEFAULT = new AccessPolicy(Hosts.LOCAL, true, false, false);
 
     /** A choice of hosts. */
     public enum Hosts {
@@ -21,8 +22,8 @@ public record AccessPolicy(Hosts anonymous, boolean readPermission, boolean user
         ALL
     }
 
-    /** Whether a request without credentials acts as the user of the agent. Header names are in lower case. */
-    boolean trusts(boolean local, Predicate<String> hasHeader) {
+    /** Whether a request comes from one of the {@link #anonymous} hosts. Header names are in lower case. */
+    public boolean trusts(boolean local, Predicate<String> hasHeader) {
         return anonymous == Hosts.LOCAL ? local && !RelayHeaders.isRelayed(hasHeader) : anonymous == Hosts.ALL;
     }
 }

@@ -11,13 +11,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Whether the store requires authentication, as far as this agent has seen. It decides what the agent's records show, and what
- * callers may do while the store is away. Until it is known, an agent with a user assumes that it does. Thread-safe.
+ * callers may do while the store is away. Until the store has responded, its answer in an earlier run counts. Without either, an
+ * agent with a user assumes that it does. Thread-safe.
  */
 public final class AuthenticationState {
     private volatile boolean enabled;
     private volatile boolean known;
+    private volatile boolean saved;
     private volatile @Nullable String lastToken;
+    /** Learns what takes no call: the state of the member in this process, or a login of this agent. */
+    private volatile Runnable poll = () -> {};
+
     private Consumer<Boolean> listener = now -> {};
+    private Consumer<Boolean> saver = now -> {};
 
     /** @param hasUser whether this agent is configured with a user */
     public AuthenticationState(boolean hasUser) {
@@ -25,11 +31,19 @@ public final class AuthenticationState {
     }
 
     public boolean isEnabled() {
+        poll.run();
         return enabled;
     }
 
-    boolean isKnown() {
-        return known;
+    /** Whether the store has said in this run that it needs no authentication. */
+    boolean isDisabled() {
+        return !isEnabled() && known;
+    }
+
+    /** Whether the store has answered, in this run or an earlier one. */
+    boolean hasAnswer() {
+        poll.run();
+        return known || saved;
     }
 
     /** Sets the only listener, and tells it the current state. */
@@ -38,22 +52,38 @@ public final class AuthenticationState {
         newListener.accept(enabled);
     }
 
-    /** Assumes that authentication is enabled, unless the store has told. */
-    synchronized void assumeEnabled() {
-        if (!known && !enabled) {
-            enabled = true;
-            listener.accept(true);
+    /** Sets the receiver of the first answer of the store, and of each that differs from the last. It must not block. */
+    public synchronized void saveWith(Consumer<Boolean> newSaver) {
+        saver = newSaver;
+        if (known) {
+            newSaver.accept(enabled);
         }
     }
 
+    /** Applies the answer of an earlier run, unless the store has responded. */
+    public synchronized void assume(boolean earlier) {
+        if (!known) {
+            change(earlier);
+            saved = true;
+        }
+    }
+
+    /** Applies an answer of the store. */
     public void set(boolean now) {
-        if (now != enabled) {
+        if (now != enabled || !known) {
             synchronized (this) {
-                enabled = now;
-                listener.accept(now);
+                change(now);
+                known = true;
+                saver.accept(now);
             }
         }
-        known = true;
+    }
+
+    private void change(boolean now) {
+        if (now != enabled) {
+            enabled = now;
+            listener.accept(now);
+        }
     }
 
     /**
@@ -68,6 +98,15 @@ public final class AuthenticationState {
             BooleanSupplier caughtUp,
             Supplier<@Nullable Boolean> ofMember,
             Supplier<@Nullable String> token) {
+        poll = () -> {
+            Boolean member = ofMember.get();
+            String login = token.get();
+            if (member != null && (member || caughtUp.getAsBoolean())) {
+                set(member);
+            } else if (member == null && login != null) {
+                learn(null, null, login);
+            }
+        };
         return new UnaryInterceptor(own, (method, request, context) -> {
             Future<byte[]> response = own.unary(method, request, context);
             // etcd serves some other methods without a user.

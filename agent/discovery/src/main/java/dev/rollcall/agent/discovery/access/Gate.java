@@ -4,6 +4,7 @@ import dev.rollcall.agent.api.http.StoreErrors;
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.agent.base.net.RelayHeaders;
 import dev.rollcall.agent.call.BasicCredentials;
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.grpc.ServerCall;
@@ -18,14 +19,16 @@ import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import java.time.InstantSource;
 import java.util.Collection;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides for each request to discovery who asks, and refuses it with status 401 or 403. The agent writes services as its own
- * user, so this check is all that stands between a caller and them. Thread-safe.
+ * Decides for each request to discovery who asks, and refuses it with status 401 or 403; with 503 while the store has not said
+ * whether authentication is enabled. The agent reads and writes services as its own user, so this check is all that stands between
+ * a caller and them. Thread-safe.
  */
 public final class Gate {
 
@@ -51,27 +54,46 @@ public final class Gate {
     /**
      * An HTTP request or a gRPC call.
      *
-     * @param isTrusted whether it acts as the user of this agent if it has no credentials
+     * @param isTrusted whether it comes from one of the {@link AccessPolicy#anonymous} hosts
+     * @param isCertified whether its connection has a verified certificate, with or without the name of a user
      * @param challenge asks the client for credentials
      */
-    record Request(Caller caller, boolean isTrusted, String route, Runnable challenge) {
-        boolean actsAsAgent() {
+    record Request(Caller caller, boolean isTrusted, boolean isCertified, String route, Runnable challenge) {
+        /** Whether it may look up without being a user, unless lookups need read permission. */
+        boolean isInsider() {
+            return isTrusted || isCertified;
+        }
+
+        boolean isTrustedAnonymous() {
             return isTrusted && !caller.hasCredentials();
         }
     }
 
     private Request request(ApiRequest http) {
-        return new Request(caller(http), policy.trusts(http.isLocal(), http::hasHeader), http.route(), http::challenge);
+        return new Request(caller(http), isTrusted(http), http.isCertified(), http.route(), http::challenge);
+    }
+
+    private boolean isTrusted(ApiRequest http) {
+        return policy.trusts(http.isLocal(), http::hasHeader);
+    }
+
+    private boolean isInsider(ApiRequest http) {
+        return isTrusted(http) || http.isCertified();
+    }
+
+    boolean actsAsAgent(Request request) {
+        return policy.lendsUser() && request.isTrustedAnonymous();
     }
 
     /** Returns the services that a gRPC call may read. */
     public ReadScope scopeOf(ServerCall call, Http2Headers headers) {
         Caller given = Caller.ofGrpc(headers, call.remoteAddress(), policy.userNames() ? call.commonName() : null);
         Caller caller = given.token() == null ? given : Caller.ofGrpc(headers, call.remoteAddress(), null);
-        boolean trusted = policy.trusts(call.isLocal(), name -> headers.contains(name));
-        String path = headers.path().toString();
-        Request request = new Request(caller, trusted, path, () -> {});
-        return policy.readPermission() ? new ReadScope(this, request, () -> true) : ReadScope.OPEN;
+        boolean trusted = policy.trusts(call.isLocal(), RelayHeaders.withoutEnvoysOwn(name -> headers.getAll(name)));
+        Request request = new Request(caller, trusted, call.isCertified(), headers.path().toString(), () -> {});
+        return request.isInsider() && !policy.readPermission()
+                ? ReadScope.OPEN
+                : new ReadScope(this, request, call::isClosed);
     }
 
     public boolean isAuthenticationEnabled() {
@@ -90,9 +112,25 @@ public final class Gate {
         return http.caller(policy.userNames());
     }
 
-    /** Whether a request has no credentials, and acts as the user of this agent. */
+    /** Whether a request to Consul's keys has no credentials, and gets a user of this agent also for changes. */
     public boolean actsAsAgent(ApiRequest http) {
-        return request(http).actsAsAgent();
+        return (policy.lendsUser() || users.reader() != null) && request(http).isTrustedAnonymous();
+    }
+
+    /**
+     * Handler that precedes all routes but the open ones: refuses strangers. The routes check what the others may do.
+     *
+     * @param reads whether the request only reads
+     */
+    public void admit(ApiRequest http, boolean reads) {
+        if (isTrusted(http) || (reads && http.isCertified())) {
+            http.proceed(Future.succeededFuture());
+        } else if (reads) {
+            identifyLookup(http);
+        } else {
+            boolean disabled = users.authentication().isDisabled();
+            http.proceed(disabled ? Future.succeededFuture() : rights(request(http), false));
+        }
     }
 
     /**
@@ -102,8 +140,10 @@ public final class Gate {
      */
     public void logIn(ApiRequest http, boolean forChange) {
         BasicCredentials credentials = http.basicCredentials();
-        boolean disabled = users.authentication().isKnown() && !isAuthenticationEnabled();
-        if (credentials == null || disabled || !(forChange || policy.readPermission())) {
+        if (credentials == null
+                || http.attached(Caller.class) != null
+                || users.authentication().isDisabled()
+                || (!forChange && !policy.readPermission() && isInsider(http))) {
             http.proceed(Future.succeededFuture());
             return;
         }
@@ -124,9 +164,13 @@ public final class Gate {
     public void identifyWriter(ApiRequest http) {
         Request request = request(http);
         // The store checks what the agent writes. It must be able to drain and remove a service that the store denies.
-        Future<Rights> caller =
-                request.actsAsAgent() ? Future.succeededFuture(GrantedRights.UNLIMITED) : rights(request, true);
+        Future<Rights> caller = isUnchecked(request) ? Future.succeededFuture(GrantedRights.UNLIMITED) : rights(request, true);
         http.proceed(caller.map(rights -> http.attach(new Permit(this, request, rights))));
+    }
+
+    private boolean isUnchecked(Request request) {
+        return actsAsAgent(request)
+                || (request.isTrustedAnonymous() && users.authentication().isDisabled());
     }
 
     /** Handler of reads that the store checks itself: refuses a caller that needs credentials and has none. */
@@ -134,42 +178,94 @@ public final class Gate {
         http.proceed(rights(request(http), false));
     }
 
-    /** Handler of lookups: identifies the caller if they need read permission, for {@link ReadScope#of}. */
+    /** Handler of lookups: identifies the caller, for {@link ReadScope#of}. */
     public void identifyLookup(ApiRequest http) {
-        if (!policy.readPermission()) {
+        if ((!policy.readPermission() && isInsider(http)) || http.attached(ReadScope.class) != null) {
             http.proceed(Future.succeededFuture());
             return;
         }
         Request request = request(http);
-        http.proceed(rights(request, false).map(rights -> http.attach(new ReadScope(this, request, http::isOver))));
+        http.proceed(readRights(request).map(rights -> http.attach(new ReadScope(this, request, http::isOver))));
     }
 
-    /** Fails with a {@link RejectedException} unless the request has valid credentials or needs none. */
-    Future<Rights> rights(Request request, boolean forChange) {
-        return find(request, forChange)
-                .transform((rights, cause) -> cause == null && rights != GrantedRights.NONE
-                        ? Future.succeededFuture(rights)
-                        : Future.failedFuture(cause == null ? withoutCredentials(request) : failure(request, cause)));
+    /** Whether a caller that is no insider may get some services and not others. */
+    boolean filters(Request request) {
+        return policy.readPermission()
+                || (users.reader() != null && !request.caller().hasCredentials());
     }
 
-    private Future<Rights> find(Request request, boolean forChange) {
-        Caller caller = request.caller();
-        if (caller.hasCredentials() || !request.isTrusted()) {
-            return identities.of(caller, forChange);
+    /** Returns what the lookups of a request may show. Fails with a {@link RejectedException} if it may not look up. */
+    Future<Rights> readRights(Request request) {
+        if (policy.readPermission()) {
+            return request.isTrustedAnonymous() ? trustedRights(request) : rights(request, false);
         }
-        if (!users.authentication().isEnabled()) {
+        if (users.authentication().isDisabled()) {
+            return Future.succeededFuture(GrantedRights.UNLIMITED);
+        }
+        return filters(request) ? readerRights(request) : rights(request, false).map(GrantedRights.UNLIMITED);
+    }
+
+    private Future<Rights> trustedRights(Request request) {
+        if (!isAuthenticationEnabled()) {
             return Future.succeededFuture(GrantedRights.UNLIMITED);
         }
         // Without --read-user, what the agent holds was read as its user.
-        return policy.readPermission() && users.reader() != null
-                ? identities.ofTrusted()
-                : identities.ofTrusted().otherwise(GrantedRights.UNLIMITED);
+        return users.reader() == null
+                ? identities.ofTrusted().otherwise(GrantedRights.UNLIMITED)
+                : identities.ofTrusted().recover(cause -> Future.failedFuture(failure(request, cause)));
+    }
+
+    /** A {@code --read-user} for Consul's keys alone admits no one, because empty lists would pass for true. */
+    private Future<Rights> readerRights(Request request) {
+        return identities.ofReader().transform((rights, cause) -> {
+            if (cause != null) {
+                return Future.failedFuture(
+                        StoreErrors.isDenied(cause) ? withoutCredentials(request) : failure(request, cause));
+            }
+            Map<String, String> ranges = rights.readRanges();
+            return ranges != null && ranges.isEmpty()
+                    ? Future.failedFuture(withoutCredentials(request))
+                    : answered(request, rights);
+        });
+    }
+
+    /** Whether a caller that is no insider may still read all services, as far as that is known without waiting. */
+    boolean readsAllAtOnce(Caller caller) {
+        if (users.authentication().isDisabled()) {
+            return true;
+        }
+        Rights rights = identities.of(caller, false).result();
+        return rights != null && rights != GrantedRights.NONE;
+    }
+
+    /** Returns the rights of the caller itself. Fails with a {@link RejectedException} unless it has valid credentials or needs none. */
+    Future<Rights> rights(Request request, boolean forChange) {
+        return identities
+                .of(request.caller(), forChange)
+                .transform((rights, cause) -> cause == null && rights != GrantedRights.NONE
+                        ? answered(request, rights)
+                        : Future.failedFuture(cause == null ? withoutCredentials(request) : failure(request, cause)));
+    }
+
+    private Future<Rights> answered(Request request, Rights rights) {
+        return request.isTrusted() || users.authentication().hasAnswer()
+                ? Future.succeededFuture(rights)
+                : Future.failedFuture(unanswered());
+    }
+
+    private static RejectedException unanswered() {
+        return new RejectedException(
+                503,
+                "this agent has reached no voter, so it does not know whether authentication is enabled:"
+                        + " try again, or ask from its own host");
     }
 
     /** Asks what lookups without credentials may read, because the first one may come while the store is away. */
     public void learnOwnAccess() {
         if (policy.readPermission()) {
             var unusedTrusted = identities.ofTrusted();
+        }
+        if (policy.readPermission() || users.reader() != null) {
             var unusedReader = identities.ofReader().compose(rights -> rights.coversAll(Rights.Action.READ));
         }
     }
@@ -183,17 +279,22 @@ public final class Gate {
     public void assumeOwnAccess(JsonObject saved) {
         JsonReader json = new JsonReader(saved);
         if (json.flag("authentication")) {
-            users.authentication().assumeEnabled();
+            users.authentication().assume(true);
         }
         identities.assumeOwnReads(json.child("reads"));
     }
 
     private RejectedException withoutCredentials(Request request) {
-        String exempt = policy.anonymous() == AccessPolicy.Hosts.NONE
-                ? "No caller"
-                : "Only direct callers on the agent's host, not proxies and checks,";
-        String advice = "send a token (Authorization: Bearer, X-Consul-Token) or the certificate of a user. " + exempt
-                + " may do without: see --anonymous-hosts";
+        String exempt;
+        if (request.isTrusted()) {
+            exempt = "A voter lends its own user to no caller: give it the user of its services as --agent-user";
+        } else if (policy.anonymous() == AccessPolicy.Hosts.NONE) {
+            exempt = "No caller may do without: see --anonymous-hosts";
+        } else {
+            exempt = "Only direct callers on the agent's host, not proxies and checks, may do without:"
+                    + " see --anonymous-hosts";
+        }
+        String advice = "send a token (Authorization: Bearer, X-Consul-Token) or the certificate of a user. " + exempt;
         return refuse(request, 401, "", "authentication is enabled: " + advice);
     }
 
@@ -271,9 +372,18 @@ public final class Gate {
     /** Returns which services a request may write, and so see the targets and outputs of their checks. Never fails. */
     public Future<Predicate<String>> owned(ApiRequest http, Collection<String> services) {
         Request request = request(http);
-        return (request.actsAsAgent() ? Future.succeededFuture(GrantedRights.UNLIMITED) : find(request, false))
+        Future<Rights> caller = isUnchecked(request)
+                ? Future.succeededFuture(GrantedRights.UNLIMITED)
+                : identities.of(request.caller(), false).compose(rights -> answered(request, rights));
+        return caller
                 .compose(rights -> rights.select(Rights.Action.WRITE, services))
                 .recover(cause -> Future.succeededFuture(service -> false));
+    }
+
+    /** Whether the DNS listeners show the metadata of instances to a client on this host, or to one on another. */
+    public boolean showsMetadataByDns(boolean local) {
+        return policy.trusts(local, header -> false)
+                || (!isAuthenticationEnabled() && users.authentication().hasAnswer());
     }
 
     /** Returns the test of the services that DNS may show; null if it shows all. */
@@ -294,21 +404,21 @@ public final class Gate {
     }
 
     /**
-     * Fails unless the caller has the role {@code root}. No host is trusted without credentials. If an agent without a store
-     * has responded, nothing is assumed about authentication, because the store exists.
+     * Fails unless the caller has the role {@code root}. No host is trusted without credentials. Until the store has answered,
+     * callers on this host may look for the cause; not if an agent without a store has responded, because the store exists.
      */
     public Future<Void> requireRoot(ApiRequest http) {
         Request request = request(http);
+        boolean local = AccessPolicy.DEFAULT.trusts(http.isLocal(), http::hasHeader);
         return identities
                 .of(request.caller(), true)
-                .compose(rights -> requireRoot(request, rights))
+                .compose(rights -> users.authentication().hasAnswer() || (local && !identities.wasReferred())
+                        ? requireRoot(request, rights)
+                        : Future.failedFuture(unanswered()))
                 .recover(cause -> Future.failedFuture(failure(request, cause)));
     }
 
     private Future<Void> requireRoot(Request request, Rights rights) {
-        if (rights == GrantedRights.UNLIMITED && !users.authentication().isKnown() && identities.wasReferred()) {
-            return Future.failedFuture(EtcdError.NOT_SUPPORTED_FOR_LEARNER.exception());
-        }
         if (rights == GrantedRights.NONE) {
             String advice = "authentication is enabled: send the token or the certificate of a user with the role root";
             throw refuse(request, 401, "", advice);

@@ -88,7 +88,10 @@ final class Identities {
         return known.size();
     }
 
-    /** Fails with the error of the store if it refuses the credentials, or cannot be asked. */
+    /**
+     * Fails with the error of the store if it refuses the credentials, or cannot be asked. An agent without a user that has no
+     * {@linkplain AuthenticationState#hasAnswer answer} grants everything, which only callers on its host may get.
+     */
     Future<Rights> of(Caller caller, boolean forChange) {
         String token = caller.token();
         // The store would report the rights of any user that such a token names.
@@ -198,7 +201,11 @@ final class Identities {
 
     private Future<Rights> refresh(Object key, Backend backend, @Nullable Known last) {
         AuthenticationState state = users.authentication();
-        boolean hasFallback = last != null || !state.isEnabled() || key == Own.AGENT || key == Own.TRUSTED;
+        boolean hasFallback = last != null
+                || !state.isEnabled()
+                || key == Own.AGENT
+                || key == Own.TRUSTED
+                || (key.equals(ANONYMOUS) && state.hasAnswer());
         // Unknown tokens must not keep the store from being asked about known ones.
         Future<Known> asked = pending.incrementAndGet() > MAX_PENDING && last == null
                 ? Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception())
@@ -221,7 +228,7 @@ final class Identities {
                 .recover(cause -> {
                     Known still = usable(key);
                     if (StoreErrors.isDenied(cause) || (still == null && state.isEnabled())) {
-                        return key.equals(ANONYMOUS) && state.isKnown()
+                        return key.equals(ANONYMOUS) && state.hasAnswer()
                                 ? Future.succeededFuture(GrantedRights.NONE)
                                 : Future.failedFuture(cause);
                     }

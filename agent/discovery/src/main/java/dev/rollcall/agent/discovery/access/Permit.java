@@ -135,7 +135,7 @@ public final class Permit {
                 .recover(cause -> {
                     if (cause instanceof RegistrationRefusedException refused && refused.isDenied()) {
                         gate.refusals().registered(service, refused.reason());
-                        String user = request.actsAsAgent() ? gate.users.name() : rights.user();
+                        String user = gate.actsAsAgent(request) ? gate.users.name() : rights.user();
                         return Future.failedFuture(
                                 gate.refuse(request, 403, user, "Permission denied: " + refused.reason()));
                     }

@@ -22,19 +22,25 @@ import org.jspecify.annotations.Nullable;
 public final class ReadScope {
     private static final long RECHECK_MS = 1_000;
 
+    /** The interval while authentication is disabled. {@link #isOutdated} holds back changes meanwhile. */
+    private static final long DISABLED_RECHECK_MS = 3_000;
+
+    /** The scope of callers that may read everything, whatever the store says. */
     public static final ReadScope OPEN =
-            new ReadScope(null, new Gate.Request(Caller.AGENT, true, "", () -> {}), () -> true);
+            new ReadScope(null, new Gate.Request(Caller.AGENT, true, false, "", () -> {}), () -> true);
 
     private final @Nullable Gate gate;
     private final Gate.Request request;
     private final BooleanSupplier over;
+    private final boolean beganUnchecked;
     private volatile Rights lastSelected = GrantedRights.NONE;
 
-    /** @param gate null if lookups are open */
+    /** @param gate null for {@link #OPEN} */
     ReadScope(@Nullable Gate gate, Gate.Request request, BooleanSupplier over) {
         this.gate = gate;
         this.request = request;
         this.over = over;
+        this.beganUnchecked = gate != null && !request.isTrusted() && !gate.isAuthenticationEnabled();
     }
 
     /** Returns the scope of a request that has passed {@link Gate#identifyLookup}. */
@@ -42,16 +48,28 @@ public final class ReadScope {
         return Objects.requireNonNullElse(http.attached(ReadScope.class), OPEN);
     }
 
-    /** Whether lookups need no permission. */
+    /** Whether the request gets all services or none, so that no list has to be filtered. */
     public boolean isOpen() {
-        return gate == null;
+        return gate == null || !gate.filters(request);
+    }
+
+    /** Whether authentication was enabled after a request of another host began. Its stream must send nothing more. */
+    public boolean isOutdated() {
+        return beganUnchecked && Objects.requireNonNull(gate).isAuthenticationEnabled();
+    }
+
+    /** Returns a test of whether an equal request would pass with an {@linkplain #isOpen open} scope. It does not refer to this one. */
+    public BooleanSupplier staysOpen() {
+        Gate checker = gate;
+        Caller caller = request.caller();
+        return checker == null ? () -> true : () -> checker.readsAllAtOnce(caller);
     }
 
     /** Reads a service if the request may. */
     public <T> Future<T> read(String service, Supplier<Future<T>> read) {
         return gate == null
                 ? read.get()
-                : gate.rights(request, false)
+                : gate.readRights(request)
                         .compose(rights -> gate.require(request, rights, Rights.Action.READ, List.of(service)))
                         .compose(permitted -> read.get());
     }
@@ -112,7 +130,7 @@ public final class ReadScope {
     private <T> Future<T> ask(Function<Rights, Future<T>> question) {
         return gate == null
                 ? question.apply(GrantedRights.UNLIMITED)
-                : gate.rights(request, false)
+                : gate.readRights(request)
                         .compose(question)
                         .recover(cause -> Future.failedFuture(gate.failure(request, cause)));
     }
@@ -123,22 +141,30 @@ public final class ReadScope {
      * @param revoked runs once, if the check fails
      */
     public void recheck(Supplier<Future<?>> check, Runnable revoked) {
-        if (gate != null) {
-            gate.vertx.setTimer(RECHECK_MS, id -> {
-                if (!over.getAsBoolean()) {
-                    check.get()
-                            .<Void>mapEmpty()
-                            .recover(this::unlessUnanswered)
-                            .onComplete(valid -> recheck(check, revoked), cause -> revoked.run());
-                }
-            });
+        if (gate == null) {
+            return;
         }
+        gate.vertx.setTimer(beganUnchecked ? DISABLED_RECHECK_MS : RECHECK_MS, id -> {
+            if (over.getAsBoolean()) {
+                return;
+            }
+            if (isOutdated()) {
+                revoked.run();
+            } else if (beganUnchecked) {
+                recheck(check, revoked);
+            } else {
+                (isOpen() ? coversAll() : check.get())
+                        .<Void>mapEmpty()
+                        .recover(this::unlessUnanswered)
+                        .onComplete(valid -> recheck(check, revoked), cause -> revoked.run());
+            }
+        });
     }
 
     /** A question that the store has not answered revokes nothing, as long as the credentials count as valid. */
     private Future<Void> unlessUnanswered(Throwable cause) {
         return gate != null && cause instanceof RejectedException rejected && rejected.status() == 503
-                ? gate.rights(request, false).mapEmpty()
+                ? gate.readRights(request).mapEmpty()
                 : Future.failedFuture(cause);
     }
 }

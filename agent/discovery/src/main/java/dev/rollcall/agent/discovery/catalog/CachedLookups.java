@@ -7,6 +7,7 @@ import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import java.lang.ref.WeakReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -16,7 +17,7 @@ public final class CachedLookups {
 
     /**
      * Allows caching a response while its list and the sites are unchanged. Call it before the body is encoded. It does nothing if
-     * lookups need permission, because that is checked for each request. Nor does it for unknown names, which would evict the others.
+     * the caller may read only some services. Nor does it for unknown names, which would evict the others.
      *
      * <p>Each request that the cache serves still looks its service up, so the service stays in use. The functions outlive this request
      * and must not refer to it.
@@ -31,14 +32,19 @@ public final class CachedLookups {
             Lookup.Found sent,
             Function<String, Future<Lookup.Found>> find,
             Predicate<ServiceView> sameHeaders) {
-        if (!ReadScope.of(request).isOpen() || !sent.view().exists() || sent.incomplete()) {
+        ReadScope scope = ReadScope.of(request);
+        if (!scope.isOpen() || !sent.view().exists() || sent.incomplete()) {
             return;
         }
         SiteDirectory sites = lookup.directory();
         String service = sent.view().name();
         long generation = sent.version().generation();
         WeakReference<ServiceView> view = new WeakReference<>(sent.view());
+        BooleanSupplier admitted = scope.staysOpen();
         request.cacheResponse(() -> {
+            if (!admitted.getAsBoolean()) {
+                return false;
+            }
             Lookup.Found found = find.apply(service).result();
             return found != null
                     && view.refersTo(found.view())

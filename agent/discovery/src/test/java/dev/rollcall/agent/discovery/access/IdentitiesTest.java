@@ -118,7 +118,7 @@ class IdentitiesTest {
 
     @Test
     void openRequestOutlastsAnUnansweredQuestionButNotItsCredentials() {
-        Gate.Request request = new Gate.Request(Caller.AGENT.withToken("pay"), false, "", () -> {});
+        Gate.Request request = new Gate.Request(Caller.AGENT.withToken("pay"), false, false, "", () -> {});
         ReadScope scope = new ReadScope(TestGate.of(vertx, backend), request, () -> false);
         AtomicInteger checks = new AtomicInteger();
         Promise<Integer> ended = Promise.promise();

@@ -5,6 +5,7 @@ import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.call.BasicCredentials;
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.grpc.ClientConnections;
+import dev.rollcall.agent.tls.CertificateNames;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpConnection;
@@ -71,6 +72,11 @@ public final class ApiRequest {
         SocketAddress remote = connection.remoteAddress();
         String host = remote == null ? null : remote.hostAddress();
         return host == null ? connection.localAddress().isDomainSocket() : HostAddress.isLoopback(host);
+    }
+
+    /** Whether the client has presented a certificate that this agent has verified. */
+    public boolean isCertified() {
+        return CertificateNames.isCertified(context.request().sslSession());
     }
 
     /** Returns the caller's IP address, unless it is local or the address that it has connected to. */

@@ -60,6 +60,8 @@ public final class KvRoutes {
     private final RangeWatches watches;
     private final BlockingQueries blockingQueries;
     private final Handlers withoutToken;
+    /** For callers that get no user. The store refuses them once authentication is enabled, also in a blocking query. */
+    private final Handlers ofStrangers;
 
     /**
      * The store with the credentials of its users.
@@ -108,6 +110,7 @@ public final class KvRoutes {
         this.blockingQueries = blockingQueries;
         this.watches = new RangeWatches(vertx);
         this.withoutToken = handlers(stores.anonymous(), null);
+        this.ofStrangers = handlers(stores.clients(), null);
     }
 
     private Handlers handlers(Backend backend, Sessions.@Nullable Creator creator) {
@@ -129,7 +132,7 @@ public final class KvRoutes {
     private Handlers handlers(RoutingContext context) {
         Caller caller = TokenBackend.credentialsOf(gate.caller(ApiRequest.of(context)));
         if (!caller.hasCredentials()) {
-            return withoutToken;
+            return stores.readsAreOpen() || gate.actsAsAgent(ApiRequest.of(context)) ? withoutToken : ofStrangers;
         }
         Backend backend = new TokenBackend(stores.clients(), caller);
         boolean durable = caller.token() == null || TokenFormats.idOf(caller.token()) != null;
