@@ -145,8 +145,8 @@ final class Discovery {
         AgentUsers ofAgent = users.users();
         this.own = ofAgent.agent();
         boolean userNames = config.tls().userNames();
-        AccessPolicy policy =
-                new AccessPolicy(config.auth().anonymous(), users.lendsAgent(), config.auth().readPermission(), userNames);
+        AccessPolicy policy = new AccessPolicy(
+                config.auth().anonymous(), users.lendsAgent(), config.auth().readPermission(), userNames);
         this.gate = new Gate(vertx, policy, ofAgent, metrics);
         this.capacity =
                 new RegistryCapacity(agentId, role::holdsStore, () -> registry().table());
@@ -222,7 +222,8 @@ final class Discovery {
         EndpointTable table = registry.table();
         Registrar registrar = operations.registrar();
         NodeList nodes = operations.nodes();
-        var names = dns.serve(table, catalog.names(nodes), new DnsAccess(gate.readableByDns(vertx), gate::showsMetadataByDns));
+        var names = dns.serve(
+                table, catalog.names(nodes), new DnsAccess(gate.readableByDns(vertx), gate::showsMetadataByDns));
         String roleName = config.identity().role().name().toLowerCase(Locale.ROOT);
         AgentView view = new AgentView(
                 info.name(),

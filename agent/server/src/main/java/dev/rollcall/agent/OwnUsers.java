@@ -26,7 +26,11 @@ import org.jspecify.annotations.Nullable;
  * @param lookupToken returns the token with which the services are read
  */
 record OwnUsers(
-        AgentUsers users, boolean lendsAgent, @Nullable Backend lookups, Supplier<@Nullable String> lookupToken, KvRoutes.Stores consul) {
+        AgentUsers users,
+        boolean lendsAgent,
+        @Nullable Backend lookups,
+        Supplier<@Nullable String> lookupToken,
+        KvRoutes.Stores consul) {
     private static final Caller VOTER =
             new Caller(Caller.Kind.AGENT, Caller.AGENT.address(), null, TokenFormats.VOTER_USER);
 

@@ -10,15 +10,16 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 
 /**
- * Refuses strangers before any route gets their requests, so that a new route is protected without doing anything. Health, version and
- * metrics precede it.
+ * Refuses strangers before any route gets their requests, so that a new route is protected without doing anything. The routes of
+ * health, version and metrics precede it.
  */
 record RouteGuard(Gate gate) {
     /**
      * The paths that it lets pass, with all below them. The files of the web page contain no data. The store checks each call of
      * etcd's API, which has the login, and of Consul's keys and sessions.
      */
-    private static final List<String> UNGUARDED = List.of("/ui", "/v3", "/v3beta", "/v1/kv", "/v1/txn", "/v1/session");
+    private static final List<String> UNGUARDED =
+            List.of("/livez", "/readyz", "/ui", "/v3", "/v3beta", "/v1/kv", "/v1/txn", "/v1/session");
 
     void mountOn(Router router) {
         // The only API that takes a password in each request.

@@ -32,7 +32,10 @@ public record DnsHttpRoute(DnsService service, Gate gate) {
     private static final int BASE64_GROUP_BYTES = 3;
 
     public void mountOn(Router router) {
-        router.get(PATH).method(HttpMethod.HEAD).handler(ApiRequest.handler(gate::identifyLookup)).handler(this::get);
+        router.get(PATH)
+                .method(HttpMethod.HEAD)
+                .handler(ApiRequest.handler(gate::identifyLookup))
+                .handler(this::get);
         router.post(PATH).handler(ApiRequest.handler(gate::identifyLookup));
         router.post(PATH)
                 .failureHandler(DnsHttpRoute::fail)

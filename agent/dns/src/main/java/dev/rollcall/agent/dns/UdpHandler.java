@@ -37,7 +37,8 @@ final class UdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
         }
         int limit = DnsResponse.udpLimit(query);
         ResponseHandler reply = (response, ttl) -> send(context, response, client);
-        service.handle(query, client, limit, context.alloc().ioBuffer(limit), ResponseHandler.on(context.executor(), reply));
+        service.handle(
+                query, client, limit, context.alloc().ioBuffer(limit), ResponseHandler.on(context.executor(), reply));
     }
 
     private void send(ChannelHandlerContext context, ByteBuf response, InetSocketAddress client) {

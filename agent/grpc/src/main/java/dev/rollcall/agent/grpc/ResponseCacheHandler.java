@@ -96,7 +96,8 @@ final class ResponseCacheHandler extends ChannelDuplexHandler {
         this.limiter = limiter;
         this.encoder = encoder;
         Channel channel = encoder.channel();
-        this.origin = (char) ('0' + (ConnectionOrigin.isLocal(channel) ? 1 : 0) + (ConnectionOrigin.isCertified(channel) ? 2 : 0));
+        this.origin = (char)
+                ('0' + (ConnectionOrigin.isLocal(channel) ? 1 : 0) + (ConnectionOrigin.isCertified(channel) ? 2 : 0));
     }
 
     /** Adds a handler to a connection that has the codec of HTTP/1.1, before its first request is decoded. */

@@ -322,7 +322,8 @@ final class XdsStream implements CallListener {
 
     private void revoke() {
         call.close(new GrpcStatus(
-                GrpcStatus.UNAUTHENTICATED, "authentication is enabled: connect again with a valid token or a certificate"));
+                GrpcStatus.UNAUTHENTICATED,
+                "authentication is enabled: connect again with a valid token or a certificate"));
     }
 
     private void becomeIdleFrom(State expected) {

@@ -34,7 +34,12 @@ public final class LookupShortcut implements Handler<HttpServerRequest> {
      * @param guard mounts the check of callers
      * @param others has the route too, for names that need decoding
      */
-    public LookupShortcut(Vertx vertx, List<String> hostNames, Consumer<Router> guard, Route route, Handler<HttpServerRequest> others) {
+    public LookupShortcut(
+            Vertx vertx,
+            List<String> hostNames,
+            Consumer<Router> guard,
+            Route route,
+            Handler<HttpServerRequest> others) {
         this.route = route;
         this.others = others;
         this.router = Router.router(vertx);

@@ -14,7 +14,11 @@ class LookupShortcutTest {
         var route = new LookupShortcut.Route(
                 "/s/", router -> router.get("/s/:name").handler(context -> context.end("lookup")));
         var shortcut = new LookupShortcut(
-                vertx, List.of(), unguarded -> {}, route, request -> request.response().end("other"));
+                vertx,
+                List.of(),
+                unguarded -> {},
+                route,
+                request -> request.response().end("other"));
         var withId = new LookupShortcut.Route(
                 HttpMethod.PUT,
                 "/s/",

@@ -64,7 +64,7 @@ class OperatorRoutesTest {
                         vertx,
                         router,
                         List.of("box-7.lan", "box-7", hostName),
- unguarded -> {},
+                        unguarded -> {},
                         new BackendHealth(
                                 backend,
                                 role(holdsStore),

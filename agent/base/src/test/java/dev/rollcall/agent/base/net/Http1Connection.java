@@ -10,7 +10,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.SocketFactory;
 
-/** A client on the loopback interface that sends any text, and returns HTTP/1.1 responses byte for byte. */
+/** A client that sends any text, and returns HTTP/1.1 responses byte for byte. */
 public final class Http1Connection implements AutoCloseable {
     private static final Pattern LENGTH = Pattern.compile("(?i)\r\ncontent-length: (\\d+)\r\n");
 
@@ -18,7 +18,11 @@ public final class Http1Connection implements AutoCloseable {
     private final InputStream input;
 
     public Http1Connection(SocketFactory sockets, int port) throws IOException {
-        socket = sockets.createSocket(InetAddress.getLoopbackAddress(), port);
+        this(sockets.createSocket(InetAddress.getLoopbackAddress(), port));
+    }
+
+    public Http1Connection(Socket socket) throws IOException {
+        this.socket = socket;
         socket.setSoTimeout(30_000);
         socket.setTcpNoDelay(true);
         input = new BufferedInputStream(socket.getInputStream());

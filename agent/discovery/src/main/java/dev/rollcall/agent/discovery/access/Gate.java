@@ -90,7 +90,8 @@ public final class Gate {
         Caller given = Caller.ofGrpc(headers, call.remoteAddress(), policy.userNames() ? call.commonName() : null);
         Caller caller = given.token() == null ? given : Caller.ofGrpc(headers, call.remoteAddress(), null);
         boolean trusted = policy.trusts(call.isLocal(), RelayHeaders.withoutEnvoysOwn(name -> headers.getAll(name)));
-        Request request = new Request(caller, trusted, call.isCertified(), headers.path().toString(), () -> {});
+        Request request =
+                new Request(caller, trusted, call.isCertified(), headers.path().toString(), () -> {});
         return request.isInsider() && !policy.readPermission()
                 ? ReadScope.OPEN
                 : new ReadScope(this, request, call::isClosed);
@@ -164,7 +165,8 @@ public final class Gate {
     public void identifyWriter(ApiRequest http) {
         Request request = request(http);
         // The store checks what the agent writes. It must be able to drain and remove a service that the store denies.
-        Future<Rights> caller = isUnchecked(request) ? Future.succeededFuture(GrantedRights.UNLIMITED) : rights(request, true);
+        Future<Rights> caller =
+                isUnchecked(request) ? Future.succeededFuture(GrantedRights.UNLIMITED) : rights(request, true);
         http.proceed(caller.map(rights -> http.attach(new Permit(this, request, rights))));
     }
 
@@ -375,8 +377,7 @@ public final class Gate {
         Future<Rights> caller = isUnchecked(request)
                 ? Future.succeededFuture(GrantedRights.UNLIMITED)
                 : identities.of(request.caller(), false).compose(rights -> answered(request, rights));
-        return caller
-                .compose(rights -> rights.select(Rights.Action.WRITE, services))
+        return caller.compose(rights -> rights.select(Rights.Action.WRITE, services))
                 .recover(cause -> Future.succeededFuture(service -> false));
     }
 
@@ -405,7 +406,8 @@ public final class Gate {
 
     /**
      * Fails unless the caller has the role {@code root}. No host is trusted without credentials. Until the store has answered,
-     * callers on this host may look for the cause; not if an agent without a store has responded, because the store exists.
+     * callers on this host may look for the cause; not if an agent without a store has responded, because the store exists. A
+     * response that lasts ends when the caller loses the role.
      */
     public Future<Void> requireRoot(ApiRequest http) {
         Request request = request(http);
@@ -415,7 +417,12 @@ public final class Gate {
                 .compose(rights -> users.authentication().hasAnswer() || (local && !identities.wasReferred())
                         ? requireRoot(request, rights)
                         : Future.failedFuture(unanswered()))
-                .recover(cause -> Future.failedFuture(failure(request, cause)));
+                .recover(cause -> Future.failedFuture(failure(request, cause)))
+                .onSuccess(permitted -> vertx.setTimer(ReadScope.RECHECK_MS, id -> {
+                    if (!http.isOver()) {
+                        requireRoot(http).onFailure(revoked -> http.reset());
+                    }
+                }));
     }
 
     private Future<Void> requireRoot(Request request, Rights rights) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * {@link RejectedException}s.
  */
 public final class ReadScope {
-    private static final long RECHECK_MS = 1_000;
+    static final long RECHECK_MS = 1_000;
 
     /** The interval while authentication is disabled. {@link #isOutdated} holds back changes meanwhile. */
     private static final long DISABLED_RECHECK_MS = 3_000;

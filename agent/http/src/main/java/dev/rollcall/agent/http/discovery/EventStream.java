@@ -2,6 +2,8 @@ package dev.rollcall.agent.http.discovery;
 
 import dev.rollcall.agent.api.http.ClientDisconnect;
 import dev.rollcall.agent.api.http.body.PacedResponse;
+import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.http.discovery.EventEncoder.Quality;
 import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.buffer.Buffer;
@@ -99,7 +101,7 @@ final class EventStream<T> {
     private void writeNextPart() {
         Iterator<Buffer> parts = rest == null ? nextEvent() : rest.get();
         writing = false;
-        if (parts == null) {
+        if (parts == null || ReadScope.of(ApiRequest.of(context)).isOutdated()) {
             reset();
         } else if (parts.hasNext()) {
             Buffer part = parts.next();

@@ -22,20 +22,30 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Sends each request of {@code access-table.txt} as each kind of caller to a voter and to client agents. */
 class AccessTableIT {
+    /** The columns of agents with default flags, which precede the others. */
+    private static final List<String> DEFAULTS = List.of("stranger", "voter", "sidecar", "cert");
+
     private static final List<String> COLUMNS = List.of("local", "remote", "foreign", "reader", "owner", "root");
     private static final String SECRET = "output-4711";
 
     @TempDir
     private Path directory;
 
-    private record Row(String route, String request, List<String> expected, boolean lookup) {}
+    private record Row(String route, String request, List<String> cells, boolean lookup) {
+        String expected(String column) {
+            return cells.get(
+                    DEFAULTS.contains(column) ? DEFAULTS.indexOf(column) : DEFAULTS.size() + COLUMNS.indexOf(column));
+        }
+    }
 
     private static List<Row> table() throws IOException {
         List<Row> rows = new ArrayList<>();
@@ -108,12 +118,15 @@ class AccessTableIT {
                 for (Row row : table()) {
                     for (int column = 0; column < COLUMNS.size(); column++) {
                         String name = COLUMNS.get(column);
-                        String expected = row.expected().get(column);
-                        if (row.lookup() && port == ports.get(3) && !expected.equals("all")) {
-                            expected = row.expected().get(COLUMNS.indexOf("reader"));
+                        String expected = row.expected(name);
+                        if (!tls && name.equals("remote")) {
+                            expected = row.expected("stranger");
+                        } else if (row.lookup() && port == ports.get(3) && !expected.equals("all")) {
+                            expected = row.expected("reader");
                         }
                         // As in etcd, its JSON API ignores certificates.
                         String actual = trial.outcome(
+                                callers,
                                 row,
                                 Objects.requireNonNull((row.request().contains(" /v3") ? tokens : users).get(name)),
                                 expected);
@@ -128,6 +141,57 @@ class AccessTableIT {
             assertEquals("", String.join("\n", faults));
             for (AgentProcess agent : List.of(n1, all, used, open)) {
                 assertFalse(agent.log().contains("rct_") || agent.log().contains(" ERROR "), agent::log);
+            }
+        }
+    }
+
+    @Test
+    void callersWithoutCredentialsGetWhatTheTableSaysUnderDefaultFlags() throws Exception {
+        Path certificates = directory.resolve("certs");
+        Callers callers = new Callers(certificates);
+        Callers plain = new Callers(null);
+        List<Integer> ports = TestCluster.ports(3);
+        int voter = ports.get(0);
+        plain.ok(voter, "certs", "init", "--hosts=" + Callers.REMOTE, "--directory=" + certificates);
+        List<String> common = List.of("--certs-dir=" + certificates, "--drain-delay=0s");
+        // A stranger needs a port without TLS.
+        IntFunction<String> listen = port -> callers.listenUrls(port) + "," + plain.url(Callers.REMOTE, port);
+        String cluster = "--initial-cluster=n1=" + callers.url("127.0.0.1", ports.get(2));
+        try (AgentProcess n1 = start("n1", common, listen.apply(voter), "--bcrypt-cost=4", cluster)) {
+            callers.awaitStatus(200, Who.LOCAL, voter, "GET /readyz");
+            Path passwords = directory.resolve("passwords");
+            callers.ok(voter, "auth", "init", "--directory=" + passwords);
+            callers.ok(voter, "auth", "grant-service", "payments", "--directory=" + passwords);
+            Who root = Who.withToken(callers.ok(voter, "token", "create", "root", "--directory=" + passwords));
+            try (AgentProcess sidecar = start(
+                    "sidecar",
+                    common,
+                    listen.apply(ports.get(1)),
+                    "--join=" + callers.url("127.0.0.1", voter),
+                    "--agent-user=payments",
+                    "--agent-password-file=" + passwords.resolve("payments.password"))) {
+                List<String> faults = new ArrayList<>();
+                for (String host : List.of("voter", "sidecar")) {
+                    int port = host.equals("voter") ? voter : ports.get(1);
+                    callers.awaitStatus(200, root, port, "GET /v1/services");
+                    Trial trial = new Trial(callers, port, root);
+                    for (Row row : table()) {
+                        for (String name : List.of("stranger", host, "cert")) {
+                            Who who = name.equals(host) ? Who.LOCAL : Who.ANONYMOUS;
+                            String expected = row.expected(name);
+                            String actual =
+                                    trial.outcome(name.equals("stranger") ? plain : callers, row, who, expected);
+                            if (!actual.equals(expected)) {
+                                faults.add(name + " at the " + host + ", " + row.request() + ": " + actual
+                                        + " instead of " + expected);
+                            }
+                        }
+                    }
+                    trial.as("PUT /v1/agent/service/deregister/pay-1");
+                }
+                assertEquals("", String.join("\n", faults));
+                assertFalse(n1.log().contains(" ERROR "), n1::log);
+                assertFalse(sidecar.log().contains(" ERROR "), sidecar::log);
             }
         }
     }
@@ -188,10 +252,7 @@ class AccessTableIT {
                     .filter(route -> !route.startsWith("* ") && !route.endsWith(" /eureka/*"))
                     .forEach(route -> routes.remove(route.replaceFirst("^\\w+", "*")));
             routes.removeIf(route -> route.startsWith("* /v1/")
-                    && callers.send(
-                                    Who.ANONYMOUS,
-                                    port,
-                                    "PUT " + route.substring(2).replace("*", "x"))
+                    && callers.send(root, port, "PUT " + route.substring(2).replace("*", "x"))
                             .body()
                             .contains("is not supported by Rollcall"));
             Set<String> rows = table().stream().map(Row::route).collect(Collectors.toSet());
@@ -229,7 +290,7 @@ class AccessTableIT {
             return as("GET /v1/agent/checks") + as("GET /v1/agent/services") + as("GET /v1/external");
         }
 
-        String outcome(Row row, Who who, String expected) {
+        String outcome(Callers sender, Row row, Who who, String expected) {
             if (changed) {
                 restore();
                 listed = false;
@@ -240,7 +301,7 @@ class AccessTableIT {
                 listed = true;
             }
             String before = write ? state() : "";
-            HttpResponse<String> response = callers.send(
+            HttpResponse<String> response = sender.send(
                     who,
                     port,
                     row.request().replace("AGENT", name).replace("INSTANCE", DerivedLabel.ofInstance("pay-1", name)));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.base.net.Http1Connection;
 import dev.rollcall.agent.base.store.TokenFormats;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
@@ -15,6 +16,10 @@ import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -88,7 +93,7 @@ class OwnershipIT {
                                         "--agent-password-file=" + directory.resolve("passwords/payments.password")),
                                 Stream.of(flags))
                         .toArray(String[]::new));
-        callers.awaitStatus(200, Who.LOCAL, sidecar, "GET /v1/services");
+        callers.awaitStatus(200, Who.LOCAL, sidecar, "GET /readyz");
         return agent;
     }
 
@@ -171,7 +176,7 @@ class OwnershipIT {
         Await.until(
                 "both members respond",
                 () -> !expect(200, Who.ANONYMOUS, voter, "GET /v1/members").contains("\"term\":null"));
-        expect(200, Who.LOCAL, voter, "POST /v1/agent/drain");
+        expect(200, Who.withCertificate("root"), voter, "POST /v1/agent/drain");
         Who payments = token("payments");
         for (String key : List.of(
                 "rollcall/history/payments/x",
@@ -277,11 +282,10 @@ class OwnershipIT {
         Path password = Files.writeString(directory.resolve("dns"), "dns");
         startSidecar("--require-read-permission", "--read-user=dns", "--read-password-file=" + password);
         expect(200, Who.LOCAL, sidecar, Callers.register("payments", "p1"));
-        expect(200, Who.LOCAL, voter, Callers.register("orders", "o1"));
-        Await.until("DNS shows what its user may read", () -> dnsAnswers("orders") == 1);
-        assertEquals(0, dnsAnswers("payments"));
-
+        expect(200, root, voter, Callers.register("orders", "o1"));
         Who reader = token("reader");
+        Await.until("the sidecar has both", () -> dnsAnswers(root, "orders") + dnsAnswers(root, "payments") == 2);
+        assertEquals(List.of(1, 0), List.of(dnsAnswers(reader, "payments"), dnsAnswers(reader, "orders")));
         List<String> one = follow(reader, "GET /v1/services/payments");
         List<String> all = follow(reader, "GET /v1/services");
         Who other = token("payments");
@@ -317,12 +321,12 @@ class OwnershipIT {
     }
 
     /** Returns the number of addresses in the answer of the sidecar. */
-    private int dnsAnswers(String service) {
+    private int dnsAnswers(Who who, String service) {
         String query =
                 "\0\0\1\0\0\1\0\0\0\0\0\0" + (char) service.length() + service + "\7service\10rollcall\0\0\1\0\1";
         String path = "GET /dns-query?dns="
                 + Base64.getUrlEncoder().withoutPadding().encodeToString(query.getBytes(StandardCharsets.ISO_8859_1));
-        return callers.later(Who.LOCAL, sidecar, path, HttpResponse.BodyHandlers.ofByteArray())
+        return callers.later(who, sidecar, path, HttpResponse.BodyHandlers.ofByteArray())
                 .join()
                 .body()[7];
     }
@@ -357,20 +361,21 @@ class OwnershipIT {
         Await.until("the check has failed", () -> n1.log().contains("connection refused"));
         assertFalse(expect(200, Who.ANONYMOUS, voter, "GET /v1/agent").contains("SECRET"));
         setUpUsers();
+        Who root = token("root");
         Await.until(
                 "the record omits the target",
-                () -> !expect(200, Who.ANONYMOUS, voter, "GET /v1/instances").contains("/health"));
-        assertFalse(expect(200, Who.ANONYMOUS, voter, "GET /v1/agent").contains("/health"));
-        assertTrue(expect(200, Who.LOCAL, voter, "GET /v1/agent").contains("connection refused"));
+                () -> !expect(200, Who.LOCAL, voter, "GET /v1/instances").contains("/health"));
+        assertFalse(expect(200, Who.LOCAL, voter, "GET /v1/agent").contains("/health"));
+        assertTrue(expect(200, root, voter, "GET /v1/agent").contains("connection refused"));
         assertFalse(n1.log().contains("SECRET")
-                || expect(200, Who.ANONYMOUS, voter, "GET /v1/history").contains("SECRET"));
+                || expect(200, Who.LOCAL, voter, "GET /v1/history").contains("SECRET"));
 
         String check = "{'Name':'payments','Check':{'Interval':'1s','Method':'POST','HTTP':'http://127.0.0.1:" + voter
                 + "/v1/agent/drain','Header':{'X-Rollcall-Check':[]}}}";
         expect(200, token("payments"), voter, "PUT /v1/agent/service/register " + Callers.encoded(check));
         Await.until(
                 "the agent refuses its own check",
-                () -> expect(200, Who.LOCAL, voter, "GET /v1/agent/checks").contains("HTTP 401"));
+                () -> expect(200, root, voter, "GET /v1/agent/checks").contains("HTTP 401"));
         expect(401, Who.LOCAL, voter, "POST /v1/agent/drain", "X-Forwarded-For", "192.0.2.1");
     }
 
@@ -425,7 +430,7 @@ class OwnershipIT {
         n2.kill();
         agent.kill();
         agent.start();
-        callers.awaitStatus(200, Who.ANONYMOUS, sidecar, "GET /v1/services/payments");
+        callers.awaitStatus(200, owner, sidecar, "GET /v1/services/payments");
         expect(403, foreign, sidecar, DRAIN);
         callers.send(owner, sidecar, DRAIN);
         assertTrue(expect(200, owner, sidecar, "GET /v1/agent").contains("\"status\":\"draining\""));
@@ -584,6 +589,8 @@ class OwnershipIT {
 
             expect(200, owner, sidecar, Callers.register("payments", "p1"));
             expect(200, foreign, voter, Callers.register("orders", "o1"));
+            expect(401, Who.ANONYMOUS, voter, "GET /v1/services");
+            expect(200, foreign, voter, "GET /v1/services");
             expect(403, Who.LOCAL, sidecar, Callers.register("orders", "o2"));
             expect(403, foreign, sidecar, DRAIN);
             expect(401, Who.ANONYMOUS, sidecar, DRAIN);
@@ -599,18 +606,185 @@ class OwnershipIT {
                     "the agent that may has recorded it",
                     () -> history(owner, sidecar).contains("registered (token)"));
             etcd.signal("STOP");
-            callers.send(Who.LOCAL, voter, "POST /v1/agent/drain");
-            assertTrue(expect(200, Who.LOCAL, voter, "GET /v1/agent").contains("\"status\":\"draining\""));
+            expect(401, Who.LOCAL, voter, "POST /v1/agent/drain");
             callers.send(owner, sidecar, DRAIN);
             assertTrue(expect(200, Who.LOCAL, sidecar, "GET /v1/agent").contains("\"status\":\"draining\""));
         }
     }
 
     @Test
-    void agentWithoutAStoreAndWithoutAUserServesDiagnostics() {
-        start("sidecar", sidecar, "--join=127.0.0.1:" + voter);
-        callers.awaitStatus(200, Who.ANONYMOUS, sidecar, "GET /debug/config");
-        expect(200, Who.ANONYMOUS, sidecar, Callers.register("payments", "p1"));
+    void agentServesOtherHostsOnlyWithAnAnswerOfTheStore() {
+        AgentProcess agent = start("sidecar", sidecar, "--join=127.0.0.1:" + voter);
+        callers.awaitStatus(200, Who.LOCAL, sidecar, "GET /debug/config");
+        String register = Callers.register("payments", "p1");
+        for (String request : List.of("GET /debug/log", "GET /v1/agent", "GET /v1/kv/a", register)) {
+            assertTrue(expect(503, Who.ANONYMOUS, sidecar, request).contains("has reached no voter"));
+        }
+        expect(200, Who.ANONYMOUS, sidecar, "GET /metrics");
+
+        AgentProcess n1 = startVoter();
+        callers.awaitStatus(200, Who.LOCAL, sidecar, "GET /readyz");
+        expect(200, Who.ANONYMOUS, sidecar, register);
+        Await.until(
+                "it is listed",
+                () -> expect(200, Who.ANONYMOUS, sidecar, "GET /v1/services/payments")
+                        .contains("p1"));
+        restartAlone(agent, n1, "\"enabled\":false");
+        callers.awaitStatus(200, Who.ANONYMOUS, sidecar, "GET /v1/services/payments");
+
+        n1.start();
+        callers.awaitStatus(200, Who.LOCAL, voter, "GET /readyz");
+        setUpUsers();
+        restartAlone(agent, n1, "\"enabled\":true");
+        expect(401, Who.ANONYMOUS, sidecar, "GET /v1/agent");
+        expect(401, Who.ANONYMOUS, sidecar, register);
+    }
+
+    private void restartAlone(AgentProcess agent, AgentProcess store, String savedAnswer) {
+        Path file = directory.resolve("sidecar/authentication.json");
+        Await.until(
+                "the answer is saved",
+                () -> Files.exists(file) && RunningCommand.read(file).contains(savedAnswer));
+        agent.terminate();
+        store.kill();
+        agent.start();
+        callers.awaitStatus(200, Who.LOCAL, sidecar, "GET /v1/agent");
+    }
+
+    @Test
+    void voterLendsOnlyTheUserOfAService() throws Exception {
+        startVoter("--service=orders", "--service-port=" + voter);
+        expect(200, Who.LOCAL, voter, Callers.register("db", "real"));
+        setUpUsers();
+        callers.etcd(
+                token("root"),
+                voter,
+                "auth/role/grant",
+                "{'name':'rollcall-voter','perm':{'permType':'READWRITE'," + Callers.range("consul/") + "}}");
+        for (String user : List.of("", "rollcall-voter")) {
+            restartVoterAs(user);
+            assertTrue(expect(401, Who.LOCAL, voter, Callers.register("db", "fake"))
+                    .contains("--agent-user"));
+            expect(401, Who.LOCAL, voter, "PUT /v1/agent/service/deregister/real");
+            expect(401, Who.LOCAL, voter, "PUT /v1/kv/a 1");
+            expect(401, Who.LOCAL, voter, "GET /v1/kv/a");
+            Await.until(
+                    "its own service is listed",
+                    () -> expect(200, Who.LOCAL, voter, "GET /v1/services/orders")
+                            .contains("passing"));
+        }
+        restartVoterAs("payments");
+        expect(200, Who.LOCAL, voter, Callers.register("payments", "p1"));
+        expect(403, Who.LOCAL, voter, Callers.register("db", "fake"));
+    }
+
+    private void restartVoterAs(String user) {
+        if (!user.isEmpty()) {
+            agents.get(agents.size() - 1).terminate();
+            startVoter(
+                    "--service=orders",
+                    "--service-port=" + voter,
+                    "--agent-user=" + user,
+                    "--agent-password-file=" + directory.resolve("passwords/" + user + ".password"));
+        }
+    }
+
+    @Test
+    void strangersLoseCachedResponsesAndOpenRequestsWithAuthInit() throws Exception {
+        startVoter();
+        asRoot("auth", "grant-service", "payments");
+        int dns = ports.get(5);
+        startSidecar("--dns-listen=0.0.0.0:" + dns);
+        String register =
+                "PUT /v1/services/payments/instances/%s {\"address\":\"127.0.0.7\",\"port\":80,\"checks\":[],\"meta\":{\"key\":\"SECRET\"}}";
+        expect(200, Who.LOCAL, sidecar, register.formatted("p1"));
+        Await.until("DNS has the metadata", () -> dns(Callers.REMOTE, dns, 16).contains("SECRET"));
+        List<String> lookups = List.of("GET /v1/services/payments", "GET /v1/health/service/payments");
+        for (int round = 0; round < 3; round++) {
+            lookups.forEach(lookup -> expect(200, Who.ANONYMOUS, voter, lookup));
+        }
+        List<String> stream = follow(Who.ANONYMOUS, "GET /v1/services/payments");
+        List<String> log = follow(Who.ANONYMOUS, "GET /v1/agent/monitor");
+        List<CompletableFuture<HttpResponse<String>>> blocking = new ArrayList<>();
+        for (String query : List.of("GET /v1/health/service/payments", "GET /v1/kv/a")) {
+            String index = callers.send(Who.ANONYMOUS, sidecar, query)
+                    .headers()
+                    .firstValue("X-Consul-Index")
+                    .orElseThrow();
+            blocking.add(callers.later(
+                    Who.ANONYMOUS, sidecar, query + "?wait=5m&index=" + index, HttpResponse.BodyHandlers.ofString()));
+        }
+        Await.until("the stream is open", () -> stream.toString().contains("p1"));
+
+        asRoot("auth", "init");
+        // The responses to local callers must not serve the equal requests of others.
+        for (int round = 0; round < 3; round++) {
+            for (String lookup : lookups) {
+                expect(401, Who.ANONYMOUS, voter, lookup);
+                assertTrue(exchange("127.0.0.1", lookup).startsWith("HTTP/1.1 200"));
+                assertTrue(exchange(Callers.REMOTE, lookup).startsWith("HTTP/1.1 401"));
+            }
+        }
+        expect(200, Who.LOCAL, sidecar, register.formatted("later"));
+        Await.until("the streams end", () -> stream.contains("ended") && log.contains("ended"));
+        assertFalse(stream.toString().contains("later"), stream::toString);
+        blocking.forEach(
+                query -> assertTrue(List.of(401, 403).contains(query.join().statusCode()), query.join()::body));
+
+        assertFalse(dns(Callers.REMOTE, dns, 16).contains("SECRET"));
+        assertTrue(dns(Callers.REMOTE, dns, 1).contains("\177\0\0\7"));
+        assertTrue(dns("127.0.0.1", dns, 16).contains("SECRET"));
+        expect(200, token("payments"), sidecar, lookups.get(0));
+    }
+
+    /** Returns the second response on a connection, which the cache of the voter may serve. The headers are the same for all hosts. */
+    private String exchange(String host, String request) throws IOException {
+        try (Http1Connection connection = new Http1Connection(new Socket(host, voter))) {
+            String head = request + " HTTP/1.1\r\nHost: localhost\r\n\r\n";
+            connection.exchange(head);
+            return connection.exchange(head);
+        }
+    }
+
+    /** Returns the response of a DNS listener about payments. */
+    private static String dns(String host, int port, int type) {
+        byte[] query = ("\0\0\1\0\0\1\0\0\0\0\0\0\10payments\7service\10rollcall\0\0" + (char) type + "\0\1")
+                .getBytes(StandardCharsets.ISO_8859_1);
+        try (DatagramSocket socket = new DatagramSocket()) {
+            socket.setSoTimeout(30_000);
+            socket.send(new DatagramPacket(query, query.length, new InetSocketAddress(host, port)));
+            DatagramPacket response = new DatagramPacket(new byte[512], 512);
+            socket.receive(response);
+            return new String(response.getData(), 0, response.getLength(), StandardCharsets.ISO_8859_1);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    void readUserAndAnonymousHostsGrantStrangersTheirReads() throws Exception {
+        startVoter("--anonymous-hosts=all");
+        setUpUsers();
+        Who root = token("root");
+        callers.addUser(root, voter, "viewer", "READ", "rollcall/instances/orders/");
+        expect(200, root, voter, Callers.register("orders", "o1"));
+        expect(200, root, voter, Callers.register("payments", "p1"));
+        expect(200, Who.ANONYMOUS, voter, "GET /v1/services/payments");
+        expect(401, Who.ANONYMOUS, voter, Callers.register("orders", "o2"));
+
+        startSidecar(
+                "--read-user=viewer",
+                "--read-password-file=" + Files.writeString(directory.resolve("viewer"), "viewer"));
+        String list = expect(200, Who.ANONYMOUS, sidecar, "GET /v1/catalog/services");
+        assertTrue(list.contains("orders") && !list.contains("payments"), list);
+        expect(403, Who.ANONYMOUS, sidecar, "GET /v1/services/payments");
+        assertEquals(
+                List.of(1, 0), List.of(dnsAnswers(Who.ANONYMOUS, "orders"), dnsAnswers(Who.ANONYMOUS, "payments")));
+        expect(200, Who.LOCAL, sidecar, "GET /v1/services/payments");
+        expect(401, Who.ANONYMOUS, sidecar, Callers.register("payments", "p2"));
+
+        callers.etcd(root, voter, "auth/user/revoke", "{'name':'viewer','role':'viewer'}");
+        callers.awaitStatus(401, Who.ANONYMOUS, sidecar, "GET /v1/services");
     }
 
     @Test
@@ -625,7 +799,7 @@ class OwnershipIT {
         start("sidecar", sidecar, "--join=127.0.0.1:" + ports.get(4));
         callers.awaitStatus(200, Who.LOCAL, sidecar, "GET /v1/agent");
         // Until the other agent has responded, this one has reached nothing.
-        callers.awaitStatus(503, Who.ANONYMOUS, sidecar, "GET /debug/config");
-        expect(503, Who.ANONYMOUS, sidecar, "GET /debug/config");
+        callers.awaitStatus(503, Who.LOCAL, sidecar, "GET /debug/config");
+        expect(503, Who.LOCAL, sidecar, "GET /debug/config");
     }
 }

@@ -111,6 +111,11 @@ public final class ApiRequest {
         return context.response().ended() || context.response().closed();
     }
 
+    /** Breaks off a response that has begun. */
+    public void reset() {
+        var unused = context.response().reset();
+    }
+
     public void onStatus(IntConsumer listener) {
         context.addHeadersEndHandler(sent -> listener.accept(context.response().getStatusCode()));
     }
