@@ -2,6 +2,7 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.base.gateway.Resilience;
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.net.Authority;
@@ -181,6 +182,9 @@ final class XdsCommand {
                         "only these services or targets such as primary.db, web:grpc and web.service.west, as static clusters; NAME=http2 or NAME=grpc for those that need HTTP/2 (default: all services)")
         private List<String> services = new ArrayList<>();
 
+        @Option(names = "--all-services", description = "lets other hosts reach every service through --listen")
+        private boolean allServices;
+
         @Option(
                 names = "--token",
                 paramLabel = "TOKEN",
@@ -200,7 +204,14 @@ final class XdsCommand {
             JsonObject listener = JsonObject.of("name", "gateway", "address", address("--listen", listen))
                     .mergeIn(new JsonObject(LISTENER.replace("ROUTE", route().encode())));
             JsonObject fixed = JsonObject.of("listeners", JsonArray.of(listener));
+            refuseIf(allServices && !services.isEmpty(), "use either --all-services or --service");
             if (services.isEmpty()) {
+                refuseIf(
+                        !allServices
+                                && !HostAddress.isLoopback(
+                                        Authority.parse(listen).host()),
+                        "--listen " + listen + " lets other hosts reach every service:"
+                                + " name the services with --service, or add --all-services");
                 dynamic.put("cds_config", fromAgent());
             } else {
                 fixed.put("clusters", clusters());

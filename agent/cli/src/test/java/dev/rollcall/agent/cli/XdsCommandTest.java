@@ -38,6 +38,14 @@ class XdsCommandTest {
     }
 
     @Test
+    void opensAllServicesToOtherHostsOnlyOnRequest() {
+        assertTrue(run(2, "envoy --listen 0.0.0.0:80").contains("--service"));
+        assertTrue(run(2, "envoy --service web --all-services").contains("either"));
+        assertTrue(run(0, "envoy --listen 0.0.0.0:80 --service web").contains("web"));
+        assertTrue(run(0, "envoy --listen 0.0.0.0:80 --all-services").contains("cds_config"));
+    }
+
+    @Test
     void refusesWhatTheClientWouldRejectOrIgnore() {
         Map.of(
                         "envoy --listen localhost:80",
