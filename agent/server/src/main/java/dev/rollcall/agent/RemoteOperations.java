@@ -130,7 +130,9 @@ final class RemoteOperations {
                 .compose(yes -> yes ? stores.members().get() : Future.succeededFuture(new JsonArray()));
         if (!config.discovery().datacenter().isEmpty()) {
             registry.services().site().expect(config.discovery().datacenter(), reader);
-            table.ready().onSuccess(ready -> new DatacenterWarning(vertx, config, role, table, members).check(1));
+            if (role.holdsStore()) {
+                table.ready().onSuccess(ready -> registry.services().site().nameCluster(stores.own()));
+            }
         }
         this.agentRoutes = new AgentListRoutes(
                 new AgentList(reader, loop::currentTimeMillis, maxBytes), presence, members, table, gate);

@@ -7,6 +7,7 @@ import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
+import java.util.List;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -19,6 +20,7 @@ import org.slf4j.LoggerFactory;
 @API(status = API.Status.INTERNAL)
 public final class SiteGuard {
     private static final Logger LOG = LoggerFactory.getLogger(SiteGuard.class);
+    private static final long RETRY_MS = 3_000;
 
     private final EventLoopExecutor loop;
     private final EndpointTable table;
@@ -39,6 +41,20 @@ public final class SiteGuard {
         datacenter = given;
         store = new TimedStore(loop, reader);
         table.sites().onChange(() -> loop.run(() -> name.onComplete(read -> review())));
+    }
+
+    /** Gives a cluster without a name the datacenter of this agent, which has to be a voter. Repeats a write that fails. */
+    public void nameCluster(KeyValue writer) {
+        loop.run(() -> {
+            if (table.directory().name().isEmpty() && SiteDirectory.isAllowedName(datacenter)) {
+                List<KeyValue.Op> puts = List.of(
+                        new KeyValue.Put(SiteDirectory.NAME_KEY, datacenter, 0),
+                        new KeyValue.Put(SiteDirectory.IN_USE_KEY, "true", 0));
+                new TimedStore(loop, writer)
+                        .txn(List.of(new KeyValue.Compare(SiteDirectory.NAME_KEY, 0)), puts)
+                        .onFailure(cause -> loop.after(RETRY_MS, () -> nameCluster(writer)));
+            }
+        });
     }
 
     /** Returns the datacenter that this agent was given; empty for none. */
@@ -87,7 +103,7 @@ public final class SiteGuard {
 
     private String apply(String site) {
         String reason = "this agent has --datacenter " + datacenter + ", but its cluster is the site " + site
-                + ", so it registers nothing: correct --join or --datacenter";
+                + ", so it registers nothing: correct --join or --datacenter, or rename the cluster with 'rollcall site name'";
         boolean refuses = SiteDirectory.isName(site) && !site.equals(datacenter);
         if (refuses && !reason.equals(refusal)) {
             LOG.error("{}", reason);

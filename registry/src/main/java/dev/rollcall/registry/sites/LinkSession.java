@@ -51,9 +51,6 @@ final class LinkSession {
     private final long reportMs;
 
     private State state = new Resuming();
-    /** See {@link SiteReader#otherDatacenter}. */
-    private String datacenter = "";
-
     private Optional<Report> reported = Optional.empty();
     /** The last call to the local store. At most one is in flight. */
     private Future<?> call = Future.succeededFuture();
@@ -136,7 +133,6 @@ final class LinkSession {
             Running next = advance(last);
             state = next;
             log(last.link(), next.link(), next.currentMs());
-            reviewDatacenter();
             publish(next.link(), next.currentMs());
         }
     }
@@ -199,32 +195,17 @@ final class LinkSession {
         }
     }
 
-    private void reviewDatacenter() {
-        String other = reader.otherDatacenter();
-        if (!other.isEmpty() && !other.equals(datacenter)) {
-            LOG.warn(
-                    "site {}: the cluster at {} has --datacenter {}: use that name, or correct --join",
-                    site,
-                    link,
-                    other);
-        }
-        datacenter = other;
-    }
-
     private void publish(LinkState next, long currentMs) {
         JsonObject report = link.withoutSecrets()
                 .put("state", next.phase().text())
                 .put("problem", LinkProblem.encode(reader.problem().or(writer::problem)))
                 .put("definition", definitionRevision)
-                .put("copied", writer.hasCaughtUp() && reader.knowsDatacenter())
+                .put("copied", writer.hasCaughtUp())
                 .put("instances", writer.instances())
                 .put("unreachable", writer.unreachable())
                 .put("slowed", writer.slowed())
                 .put("omitted", reader.omittedInstances())
                 .put("limitBytes", shared.bytesPerSite());
-        if (!datacenter.isEmpty()) {
-            report.put("datacenter", datacenter);
-        }
         String content = report.encode();
         long nowMs = loop.currentTimeMillis();
         List<Op> writes = new ArrayList<>();

@@ -14,7 +14,6 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /** Takes part in the election for each link of the cluster, if this agent may import. The public methods are thread-safe. */
 public final class SiteImporters {
@@ -47,15 +46,8 @@ public final class SiteImporters {
      * The store of another site.
      *
      * @param isReachable whether the address of an instance means the same host at this site
-     * @param datacenter asks the agent that responds for its datacenter; fails for an etcd
      */
-    public record Connection(
-            KeyValue store, Predicate<Instance> isReachable, Runnable close, Supplier<Future<String>> datacenter) {
-        /** A store that has no datacenter. */
-        public Connection(KeyValue store, Predicate<Instance> isReachable, Runnable close) {
-            this(store, isReachable, close, () -> Future.succeededFuture(""));
-        }
-    }
+    public record Connection(KeyValue store, Predicate<Instance> isReachable, Runnable close) {}
 
     /** Has to precede the start of the table. */
     public SiteImporters(EventLoopExecutor loop, KeyValue store, EndpointTable table, Options options) {

@@ -19,7 +19,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads another site into a table. The table limits what the site can make this one hold, and treats a mass loss or a restore
@@ -38,9 +37,6 @@ final class SiteReader {
     /** A cluster can get its name at any time. */
     private static final long REREAD_MS = 5_000;
 
-    /** A datacenter changes only with a restart, and each request opens a connection. */
-    private static final long DATACENTER_MS = 60_000;
-
     private final SiteImporters shared;
     private final EventLoopExecutor loop;
     private final String site;
@@ -58,11 +54,6 @@ final class SiteReader {
 
     private long readMs;
     private Future<?> reading = Future.succeededFuture();
-
-    /** As the site has last told it; empty if it has none, and null before the first response. */
-    private @Nullable String datacenter;
-
-    private long nextDatacenterMs = Long.MIN_VALUE;
 
     private sealed interface State {}
 
@@ -145,7 +136,6 @@ final class SiteReader {
     /** Notices that another cluster has taken the addresses of the link, or that the site is back. */
     void verify() {
         if (state instanceof Listed listed) {
-            askDatacenter(listed.table());
             if (knowsDirectory(listed.table())) {
                 mismatch(listed.table()).ifPresent(problem -> state = new Foreign(listed.table(), problem));
             }
@@ -162,32 +152,6 @@ final class SiteReader {
                 var unused = readDirectory(foreign.table());
             }
         }
-    }
-
-    /** A cluster without a name has only the flag of its agents, which is in no key that a link may read. */
-    private void askDatacenter(EndpointTable table) {
-        if (link.forced() || !directory(table).name().isEmpty()) {
-            datacenter = "";
-        } else if (loop.monotonicMs() >= nextDatacenterMs) {
-            nextDatacenterMs = loop.monotonicMs() + DATACENTER_MS;
-            connection
-                    .result()
-                    .datacenter()
-                    .get()
-                    .onComplete(asked -> loop.run(() -> datacenter =
-                            asked.succeeded() ? asked.result() : Objects.requireNonNullElse(datacenter, "")));
-        }
-    }
-
-    /** Whether {@link #otherDatacenter} has been asked for at least once. */
-    boolean knowsDatacenter() {
-        return datacenter != null;
-    }
-
-    /** Returns the datacenter of a cluster without a name if it contradicts the link; otherwise an empty text. */
-    String otherDatacenter() {
-        String told = Objects.requireNonNullElse(datacenter, "");
-        return SiteDirectory.isName(told) && !told.equals(site) && !told.equals(SiteDirectory.DEFAULT_NAME) ? told : "";
     }
 
     private SiteDirectory directory(EndpointTable table) {

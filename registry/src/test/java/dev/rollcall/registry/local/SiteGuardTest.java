@@ -2,6 +2,7 @@ package dev.rollcall.registry.local;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -54,6 +55,21 @@ class SiteGuardTest {
                         ? "deleted"
                         : new JsonObject(change.pair().value()).getString("status"))
                 .toList();
+    }
+
+    @Test
+    void onlyTheFirstVoterNamesTheCluster() throws IOException {
+        Agent first = cluster.start("a");
+        cluster.datacenter = "prod";
+        Agent second = cluster.start("b");
+        cluster.advance(WHILE);
+        first.services.site().nameCluster(cluster.store);
+        second.services.site().nameCluster(cluster.store);
+        cluster.advance(WHILE);
+
+        assertEquals("staging", second.table.directory().name());
+        assertNull(first.services.site().refusal());
+        assertNotNull(second.services.site().refusal());
     }
 
     @Test

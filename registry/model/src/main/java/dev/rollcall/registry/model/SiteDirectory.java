@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * through the watch that it has anyway. They have no instance id, so agents of earlier releases ignore them.
  *
  * @param configured the datacenter of this agent, which applies until the cluster has a name
- * @param name given by command; empty for none
+ * @param name given by a voter or by command; empty for none
  * @param importers the elected agent of each link that has one
  * @param marked whether it has the {@link #IN_USE_KEY}, which outlasts the last link
  * @param users how many agents of this site use each service
@@ -78,6 +78,11 @@ public record SiteDirectory(
         return NAME.matcher(text).matches();
     }
 
+    /** Whether a site can have this name. */
+    public static boolean isAllowedName(String text) {
+        return isName(text) && !RESERVED.contains(text);
+    }
+
     /** Returns the directory after the change of any key. The value is null for a deletion. */
     public SiteDirectory with(String key, @Nullable String value) {
         String label = value != null && isName(value) ? value : "";
@@ -100,13 +105,13 @@ public record SiteDirectory(
         String site = key.substring(key.indexOf('.', PREFIX.length()) + 1);
         Map<String, T> changed = new TreeMap<>(old);
         changed.remove(site);
-        if (value != null && changed.size() < MAX_LINKS && isName(site) && !RESERVED.contains(site)) {
+        if (value != null && changed.size() < MAX_LINKS && isAllowedName(site)) {
             changed.put(site, decode.apply(value));
         }
         return Collections.unmodifiableMap(changed);
     }
 
-    /** Whether the cluster has ever had a name or a link. Until then, the names of unknown sites mean this one. */
+    /** Whether the cluster has ever had a name or a link. */
     public boolean inUse() {
         return marked || !name.isEmpty() || !links.isEmpty();
     }

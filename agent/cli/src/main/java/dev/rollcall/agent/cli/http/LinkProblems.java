@@ -13,12 +13,6 @@ public final class LinkProblems {
         if (!link.text("problem").isEmpty()) {
             problems.add(link.text("problem"));
         }
-        if (!link.text("datacenter").isEmpty()) {
-            problems.add("the cluster at " + String.join(",", link.texts("join")) + " has --datacenter "
-                    + link.text("datacenter")
-                    + ", but its instances are copied under the name of this link: remove the link with 'rollcall site remove',"
-                    + " and add it with that name or another --join");
-        }
         if (link.longNumber("omitted") > 0) {
             problems.add("about " + link.longNumber("omitted") + " instances are left out at the limit of "
                     + link.longNumber("limitBytes")

@@ -3,7 +3,6 @@ package dev.rollcall.agent.discovery.sites;
 import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.client.AgentDatacenter;
 import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
@@ -38,8 +37,7 @@ public record SiteConnector(Vertx vertx) {
             return new SiteImporters.Connection(
                     new EtcdKeyValue(client),
                     instance -> isReachable(instance, onThisHost),
-                    () -> client.close().eventually(upstream::close),
-                    () -> AgentDatacenter.query(vertx, upstream.currentEndpoint(), options));
+                    () -> client.close().eventually(upstream::close));
         });
     }
 

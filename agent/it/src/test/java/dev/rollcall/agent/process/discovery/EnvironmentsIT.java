@@ -38,17 +38,21 @@ class EnvironmentsIT {
         }
     }
 
-    private void assertResponse(String method, String path, String body, int status) throws Exception {
+    private HttpResponse<String> send(String method, String path, String body) throws Exception {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
                 .method(method, HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')))
                 .build();
-        HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+        return http.send(request, HttpResponse.BodyHandlers.ofString());
+    }
+
+    private void assertResponse(String method, String path, String body, int status) throws Exception {
+        HttpResponse<String> response = send(method, path, body);
         assertEquals(status, response.statusCode(), response.body());
         assertEquals(status == 403, response.body().contains(REASON), response.body());
     }
 
     @Test
-    void warnsUntilTheClusterIsNamedAndThenRegistersNothing() throws Exception {
+    void registersNothingUntilTheNamesAgree() throws Exception {
         try (AgentProcess voter = AgentProcess.singleVoter("n1", directory).withArguments("--datacenter=prod");
                 AgentProcess sidecar = new AgentProcess(
                         "c1",
@@ -62,14 +66,21 @@ class EnvironmentsIT {
             voter.start();
             sidecar.start();
             AgentMonitor prod = new AgentMonitor(voter.clientPort());
-            Await.until("it warns", () -> sidecar.log().contains("--datacenter staging, but the voters have prod"));
+            Await.until("it knows", () -> sidecar.log().contains(REASON));
             // Without services, the voter has no record and has to be asked.
-            assertCommand("doctor", 1, "voters is prod, and its traffic also reaches c1 (--datacenter staging)");
+            assertCommand("doctor", 1, "c1 (--datacenter staging)");
             assertCommand("site name staging", 1, "n1 (--datacenter prod) would register nothing");
-            assertResponse("PUT", "/v1/agent/service/register", "{'Name':'web','Port':80}", 200);
+            assertResponse("PUT", "/v1/agent/service/register", "{'Name':'db','Port':80}", 403);
+            assertFalse(voter.log().contains("this agent has --datacenter"), voter::log);
+
+            assertCommand("site name staging --force", 0, "n1 (--datacenter prod)");
+            Await.until(
+                    "it is admitted",
+                    () -> send("PUT", "/v1/agent/service/register", "{'Name':'web','Port':80}")
+                                    .statusCode()
+                            == 200);
             Await.until(
                     "it registers", () -> prod.get("/v1/services/web").body().contains("passing"));
-            assertFalse(voter.log().contains("this agent has --datacenter"), voter::log);
 
             assertCommand("site name prod", 0, "their instances leave: c1 (--datacenter staging)");
             Await.until(
