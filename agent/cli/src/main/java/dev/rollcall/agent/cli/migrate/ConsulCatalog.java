@@ -132,14 +132,14 @@ final class ConsulCatalog {
         }
         JsonObject request = only(node.fields, List.of("Node", "ID", "Address", "TaggedAddresses"))
                 .put("NodeMeta", node.fields.object("Meta"));
-        List<JsonReader> checks = node.checksOf("");
-        for (JsonReader check : checks) {
-            if (isRun(check)) {
-                report.leaveOut(
-                        "probes of nodes, which are not run (their checks keep the status; move them to a service)",
-                        name + "/" + check.text("CheckID"));
-            }
-            check.source().remove("Definition");
+        // Rollcall runs only checks of services. That of a node counts for all its services, so each gets a copy.
+        List<JsonReader> probes =
+                node.checksOf("").stream().filter(ConsulCatalog::isRun).toList();
+        List<JsonReader> checks =
+                node.checksOf("").stream().filter(check -> !isRun(check)).toList();
+        if (services.isEmpty()) {
+            probes.forEach(
+                    probe -> report.leaveOut("probes of nodes without services", name + "/" + probe.text("CheckID")));
         }
         boolean same = existing != null && existing.summary().equals(node.summary()) && existing.hasAll(checks);
         Outcome outcome = register(Kind.NODE, name, existing != null, same, request.copy(), checks);
@@ -147,7 +147,8 @@ final class ConsulCatalog {
             String id = service.text("ID");
             String item = name + "/" + id;
             boolean known = existing != null && existing.services.has(id);
-            List<JsonReader> own = node.checksOf(id);
+            List<JsonReader> own =
+                    Stream.concat(node.checksOf(id).stream(), probes.stream()).toList();
             boolean equal = existing != null
                     && known
                     && existing.summary(existing.services.child(id)).equals(node.summary(service))

@@ -35,6 +35,10 @@ public record ConsulImport(ConsulApi consul, ConsulApi rollcall, String prefix, 
             throw new CopyException(consul + " returned " + leader.reason() + " for /v1/status/leader: check --from"
                     + " and its scheme, and --datacenter");
         }
+        // Consul says that it has filtered a list only from 1.11 on, and never to an anonymous caller.
+        if (consul.send("/v1/acl/tokens", null, token -> {}).status() == 403) {
+            throw filtered();
+        }
         ImportReport report = new ImportReport(messages);
         try (Workers workers = new Workers()) {
             new ConsulKeys(this, report).copy(workers);
@@ -43,13 +47,15 @@ public record ConsulImport(ConsulApi consul, ConsulApi rollcall, String prefix, 
                 listOthers(report);
             }
         }
-        // Consul before 1.11 does not say that it has filtered a list.
-        if (consul.wasFiltered()
-                || consul.send("/v1/acl/tokens", null, token -> {}).status() == 403) {
-            messages.warn(
-                    "Consul omits keys, nodes and services that the token may not read: use a management token to get all");
+        if (consul.wasFiltered()) {
+            throw filtered();
         }
         return report;
+    }
+
+    private CopyException filtered() {
+        return new CopyException(consul + " omits the keys, nodes and services that the token may not read, so the"
+                + " copy would be incomplete: use a management token");
     }
 
     private void listOthers(ImportReport report) {

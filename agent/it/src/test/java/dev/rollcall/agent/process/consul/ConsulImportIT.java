@@ -326,7 +326,7 @@ class ConsulImportIT {
         String[] root = {"--user=root", "--password-file=" + passwords + "/root.password"};
         assertContains(run(1, root), "TLS");
         environment.put("CONSUL_TLS_SERVER_NAME", "server.dc1.consul");
-        assertContains(run(0, root), "keys: 0 copied", "use a management token");
+        assertContains(run(1, root), "use a management token");
         environment.put(
                 "CONSUL_HTTP_TOKEN_FILE",
                 Files.writeString(directory.resolve("token"), "\uFEFF" + TOKEN + "\r\n")
@@ -348,13 +348,17 @@ class ConsulImportIT {
     }
 
     @Test
-    void copiesANodeWithAProbeOfItsOwn() throws IOException {
+    void theProbeOfANodeRunsForItsServices() throws IOException {
         startConsul();
         ok(
                 consul,
                 "PUT /v1/catalog/register {'Node':'db1','Address':'127.0.0.9','Service':{'Service':'db','Port':1},"
                         + "'Check':{'Name':'ping','Status':'passing','Definition':{'TCP':'127.0.0.9:1','Interval':'10s'}}}");
-        assertContains(run(0), "probes of nodes, which are not run", "db1/ping");
-        assertContains(ok(agent, "GET /v1/health/service/db?passing"), "127.0.0.9");
+        assertContains(run(0), "checks that a voter runs", "db1/db/ping");
+        Await.until(
+                "the probe has failed",
+                () -> ok(agent, "GET /v1/health/state/critical").contains("ping"));
+        assertEquals("[]", ok(agent, "GET /v1/health/service/db?passing"));
+        assertContains(run(0), "services: 0 copied, 1 unchanged");
     }
 }
