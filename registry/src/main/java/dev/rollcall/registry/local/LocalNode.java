@@ -171,7 +171,7 @@ public final class LocalNode {
         define(settings, Map.of());
         for (CheckDefinition check : earlier.checks()) {
             try {
-                register(check);
+                register(registrations.restored("this node", check));
             } catch (InvalidServiceException refused) {
                 String id = PlainText.escape(check.id());
                 LOG.warn("the saved check {} of this node is dropped: {}", id, refused.getMessage());

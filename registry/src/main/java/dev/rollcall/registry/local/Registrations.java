@@ -1,5 +1,6 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.local.Registration.Source;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
@@ -136,11 +137,10 @@ final class Registrations {
                 LOG.info("{}: the configuration replaces the registration at runtime", name);
                 continue;
             }
-            List<CheckDefinition> allowed = new ArrayList<>(definition.checks());
-            if (!runtimeCommands && allowed.removeIf(check -> check.type() == CheckAction.Type.COMMAND)) {
-                LOG.warn("{}: its command checks are dropped, because --enable-script-checks is not set", name);
-            }
-            add(definition.withChecks(allowed), Source.REQUEST);
+            List<CheckDefinition> checks = definition.checks().stream()
+                    .map(check -> restored(name, check))
+                    .toList();
+            add(definition.withChecks(checks), Source.REQUEST);
         }
         for (Registration registration : all) {
             SavedInstance earlier = saved.instances().get(registration.stableName());
@@ -154,6 +154,19 @@ final class Registrations {
             }
         }
         setAgentMaintenance(saved.agentMaintenance());
+    }
+
+    /** Returns a saved check as this run has it; see {@link SavedDefinitions}. */
+    CheckDefinition restored(String owner, CheckDefinition saved) {
+        CheckDefinition check = runtimeCommands ? saved : SavedDefinitions.withoutCommand(saved);
+        if (check.action() instanceof CheckAction.Refused refused) {
+            LOG.warn(
+                    "{}: the saved check {} is critical: {}",
+                    owner,
+                    PlainText.escape(check.id()),
+                    PlainText.escape(refused.reason()));
+        }
+        return check;
     }
 
     /**
@@ -285,7 +298,7 @@ final class Registrations {
     private static ServiceDefinition withOtherChecks(ServiceDefinition definition, Registration existing) {
         Set<String> ids = definition.checks().stream().map(CheckDefinition::id).collect(Collectors.toSet());
         List<CheckDefinition> checks = new ArrayList<>(existing.declared().checks());
-        checks.removeIf(check -> ids.contains(check.id()));
+        checks.removeIf(check -> ids.contains(check.id()) || SavedDefinitions.standsForService(check));
         checks.addAll(0, definition.checks());
         return definition.withChecks(checks);
     }
@@ -324,7 +337,7 @@ final class Registrations {
     /** Adds a check to an instance, or replaces the one with the same id. */
     boolean addCheck(String service, String id, CheckDefinition check, String user) {
         Registration registration = requireChangeable(service, id);
-        List<CheckDefinition> checks = new ArrayList<>(registration.declared().checks());
+        List<CheckDefinition> checks = changeableChecks(registration);
         checks.removeIf(other -> other.id().equals(check.id()));
         checks.add(check);
         return change(registration, registration.declared().withChecks(checks).withCheckIds(), user);
@@ -332,11 +345,20 @@ final class Registrations {
 
     boolean removeCheck(String service, String id, String checkId, String user) {
         Registration registration = requireChangeable(service, id);
-        List<CheckDefinition> checks = new ArrayList<>(registration.declared().checks());
+        List<CheckDefinition> checks = changeableChecks(registration);
         if (!checks.removeIf(check -> check.id().equals(checkId))) {
             throw UnknownServiceException.check(registration.declared(), checkId);
         }
         return change(registration, registration.declared().withChecks(checks), user);
+    }
+
+    private static List<CheckDefinition> changeableChecks(Registration registration) {
+        List<CheckDefinition> checks = registration.declared().checks();
+        if (checks.stream().anyMatch(SavedDefinitions::standsForService)) {
+            throw new InvalidServiceException(
+                    "the saved definition of " + registration.name() + " is not valid: register the service again");
+        }
+        return new ArrayList<>(checks);
     }
 
     private boolean change(Registration registration, ServiceDefinition definition, String user) {
@@ -353,7 +375,7 @@ final class Registrations {
     }
 
     void requireAllowed(List<CheckDefinition> checks) {
-        if (!runtimeCommands && checks.stream().anyMatch(check -> check.type() == CheckAction.Type.COMMAND)) {
+        if (!runtimeCommands && checks.stream().anyMatch(check -> check.action() instanceof CheckAction.Command)) {
             throw new InvalidServiceException("this agent accepts command checks only in its flags and services file:"
                     + " start it with --enable-script-checks, which lets every client of its API run programs");
         }

@@ -24,7 +24,7 @@ record SavedNode(List<CheckDefinition> checks, Map<String, ReportedStatus> repor
     }
 
     static SavedNode decode(JsonReader json) {
-        List<CheckDefinition> checks = json.require("definitions").objects("definitions", DefinitionJson::decodeCheck);
+        List<CheckDefinition> checks = json.require("definitions").objects("definitions", SavedDefinitions::check);
         List<CheckDefinition> valid = new NodeSettings("", Map.of(), checks).checks();
         return new SavedNode(valid, SavedInstance.decode(json).checks());
     }

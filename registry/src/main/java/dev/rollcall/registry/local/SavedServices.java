@@ -69,7 +69,7 @@ record SavedServices(
 
         static Change decode(JsonReader json) {
             String key = json.require("key").text("key");
-            ServiceDefinition service = json.has("service") ? DefinitionJson.decode(json.object("service")) : null;
+            ServiceDefinition service = json.has("service") ? SavedDefinitions.service(json.object("service")) : null;
             String maintenance = json.textOrNull("maintenance");
             SavedInstance instance = json.has("instance") ? SavedInstance.decode(json.child("instance")) : null;
             return new Change(key, service != null || json.isNull("service"), service, maintenance, instance);
@@ -159,7 +159,7 @@ record SavedServices(
             Optional<Handover.Lease> handover = json.has("handover")
                     ? Optional.of(Handover.Lease.decode(json.child("handover")))
                     : Optional.empty();
-            List<ServiceDefinition> services = json.require("services").objects("services", DefinitionJson::decode);
+            List<ServiceDefinition> services = json.require("services").objects("services", SavedDefinitions::service);
             Map<String, String> maintenance = json.textMap("maintenance");
             String agentMaintenance = json.textOrNull("agentMaintenance");
             SavedNode node = json.has("node") ? SavedNode.decode(json.child("node")) : SavedNode.NONE;

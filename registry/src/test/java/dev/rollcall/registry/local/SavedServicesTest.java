@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.check.ReportedStatus;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
@@ -33,6 +34,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What was registered at runtime survives a restart of the agent. */
 class SavedServicesTest {
@@ -124,18 +127,69 @@ class SavedServicesTest {
                 .check(CheckDefinition.of(new CheckAction.Command(List.of("true")))
                         .build())
                 .build();
-        Path file = directory.resolve("services.json");
         Registry strict = start(1, directory.resolve("strict.json"), false);
         Throwable refused = Await.failure(strict.services().register(runs, false));
         assertInstanceOf(InvalidServiceException.class, refused);
         assertTrue(String.valueOf(refused.getMessage()).contains("--enable-script-checks"));
-        Await.value(start(2, file, true).services().register(runs, false));
-        Registry later = start(3, Files.copy(file, directory.resolve("later.json")), false);
+    }
+
+    @Test
+    void savedCommandWithoutPermissionIsCriticalAndStays() throws IOException {
+        CheckDefinition command = CheckDefinition.of(new CheckAction.Command(List.of("true")))
+                .id("runs")
+                .initialStatus(Status.PASSING)
+                .deregisterAfter(Duration.ofMinutes(1))
+                .build();
+        Path file = directory.resolve("services.json");
+        LocalServices first = start(1, file, true).services();
+        Await.value(first.register(WEB.withChecks(List.of(command)), false));
+        Await.value(first.node().addCheck(command));
+        awaitStatus(Status.PASSING, 1);
+
+        Path later = Files.copy(file, directory.resolve("later.json"));
+        LocalServices strict = start(2, later, false).services();
+
+        awaitStatus(Status.CRITICAL, 2);
+        assertRefused(
+                "--enable-script-checks", Await.value(strict.list()).get(0).checks());
+        assertRefused("--enable-script-checks", Await.value(strict.node().checks()));
+        Await.value(strict.register(WEB.toBuilder().id("web-2").build(), false));
+        SavedServices written = SavedServices.decode(Files.readString(later), new Journal(directory.resolve("none")));
+        assertEquals(List.of(command), written.services().get(0).checks());
+        assertEquals(List.of(command), written.node().checks());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"intervalMs,2000,1", "weight,100,-1", "ttl,10,1"})
+    void invalidDefinitionIsCriticalAndStays(String field, int valid, int invalid) throws IOException {
+        Path file = directory.resolve("services.json");
+        LocalServices first = start(1, file, false).services();
+        Await.value(first.register(WEB, false));
+        String wrong = '"' + field + "\" : " + invalid + ",";
+        String text = Files.readString(file).replace('"' + field + "\" : " + valid + ",", wrong);
+        Path later = Files.writeString(directory.resolve("later.json"), text);
+
+        LocalServices second = start(2, later, false).services();
+
+        awaitStatus(Status.CRITICAL, 2);
+        LocalService opened = Await.value(second.list()).get(0);
+        assertEquals(WEB.port(), opened.instance().port());
+        assertRefused("register the service again", opened.checks());
+        assertInstanceOf(
+                InvalidServiceException.class, Await.failure(second.removeCheck("web", "web-1", "service:web-1")));
+        Await.value(second.register(WEB.toBuilder().id("web-2").build(), false));
+        assertTrue(Files.readString(later).contains(wrong));
+
+        Await.value(second.register(WEB, true));
+        Await.value(second.report("web", "web-1", "service:web-1", Status.PASSING, ""));
+        awaitStatus(Status.PASSING, 2);
+        assertFalse(Files.readString(later).contains(wrong));
+    }
+
+    private static void assertRefused(String reason, List<CheckView> checks) {
         assertEquals(
-                List.of("tcp"),
-                Await.value(later.services().list()).get(0).checks().stream()
-                        .map(check -> check.type().text())
-                        .toList());
+                List.of(Status.CRITICAL), checks.stream().map(CheckView::status).toList());
+        assertTrue(checks.get(0).output().contains(reason), checks::toString);
     }
 
     @Test

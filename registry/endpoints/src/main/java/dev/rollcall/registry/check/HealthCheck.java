@@ -95,9 +95,15 @@ final class HealthCheck {
         this.state = CheckState.initial(definition.rise(), definition.fall()).with(initial);
         this.source = sourceOf(definition);
         this.reason = source instanceof ReportTimer ? NO_REPORT : "";
+        if (definition.action() instanceof CheckAction.Refused refused) {
+            set(new CheckResult(Outcome.FAIL, refused.reason()), state.with(Status.CRITICAL));
+        }
     }
 
     private ResultSource sourceOf(CheckDefinition check) {
+        if (check.action() instanceof CheckAction.Refused) {
+            return new ResultSource.None();
+        }
         if (check.action() instanceof CheckAction.Fixed) {
             return new ReportTimer(loop, ReportTimer.NEVER, this::expired);
         }
@@ -207,6 +213,9 @@ final class HealthCheck {
      * @throws InvalidServiceException if this is not a TTL check
      */
     void report(Status status, String text) {
+        if (definition.action() instanceof CheckAction.Refused refused) {
+            throw new InvalidServiceException("check " + id() + " accepts no reports: " + refused.reason());
+        }
         if (!(source instanceof ReportTimer timer)) {
             throw new InvalidServiceException("check " + id() + " of " + owner.instance() + " is run by the agent ("
                     + definition.type().text() + "): only ttl checks accept reports");
@@ -237,10 +246,12 @@ final class HealthCheck {
         return status().getsTraffic() && (sign == Sign.PASSED || source instanceof ReportTimer);
     }
 
-    /** Whether the check is critical without a failure of the service: it has never passed, or an operator has set it. */
+    /** Whether the check is critical without a failure of the service: it has never passed, cannot run, or an operator has set it. */
     boolean isHeldBack() {
         return status() == Status.CRITICAL
-                && (state.status() == Status.STARTING || definition.action() instanceof CheckAction.Fixed);
+                && (state.status() == Status.STARTING
+                        || definition.action() instanceof CheckAction.Fixed
+                        || source instanceof ResultSource.None);
     }
 
     /** Whether the check is critical although its server has not refused the request. */

@@ -2,6 +2,7 @@ package dev.rollcall.registry.check;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.loop.Loop;
+import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.HostPort;
@@ -135,6 +136,9 @@ public final class HealthChecks {
 
     /** A default id is only a position, so another name or type there is another check. A tag needs a pass of its own target. */
     private static boolean isAnother(CheckDefinition running, CheckDefinition next) {
+        if (running.action() instanceof CheckAction.Refused || next.action() instanceof CheckAction.Refused) {
+            return !running.action().equals(next.action());
+        }
         if (running.setsTag() || next.setsTag()) {
             return !running.tag().equals(next.tag()) || !running.action().equals(next.action());
         }

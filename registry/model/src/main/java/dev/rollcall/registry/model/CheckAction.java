@@ -354,6 +354,26 @@ public sealed interface CheckAction {
     }
 
     /**
+     * Stands for a saved definition that the agent would refuse in a request. The check never runs, and is critical.
+     *
+     * @param reason what is wrong, and the step to take
+     * @param saved the JSON text that was read, and is saved again
+     * @param ofService whether that is the definition of the whole service, and not that of this check
+     */
+    record Refused(Type type, String reason, String saved, boolean ofService) implements CheckAction {
+        @Override
+        public String target() {
+            return "saved definition";
+        }
+
+        /** Omits the definition, which can have secrets. */
+        @Override
+        public String toString() {
+            return target();
+        }
+    }
+
+    /**
      * Parses the URL of a check: {@code http://..}, {@code https://..}, {@code tcp://host:port}, {@code tls://host:port},
      * {@code grpc://host:port[/service]} or {@code grpcs://..}. Those with TLS verify the certificate.
      */

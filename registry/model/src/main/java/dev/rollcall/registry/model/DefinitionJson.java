@@ -21,6 +21,11 @@ public final class DefinitionJson {
     private DefinitionJson() {}
 
     public static JsonObject encode(ServiceDefinition service) {
+        for (CheckDefinition check : service.checks()) {
+            if (check.action() instanceof CheckAction.Refused refused && refused.ofService()) {
+                return new JsonObject(refused.saved());
+            }
+        }
         JsonArray checks = new JsonArray();
         // Among the checks, agents of 0.2.0 would let these decide the status.
         JsonArray tagChecks = new JsonArray();
@@ -64,6 +69,9 @@ public final class DefinitionJson {
     }
 
     public static JsonObject encode(CheckDefinition check) {
+        if (check.action() instanceof CheckAction.Refused refused) {
+            return new JsonObject(refused.saved());
+        }
         Duration deregisterAfter = check.deregisterAfter();
         return (check.setsTag() ? JsonObject.of("tag", check.tag()) : new JsonObject())
                 .put("id", check.id())

@@ -137,6 +137,8 @@ public final class Footprint {
             }
         } else if (action instanceof CheckAction.Command command) {
             bytes += of(command.args(), Map.of());
+        } else if (action instanceof CheckAction.Refused refused) {
+            bytes += of(refused.reason(), refused.saved());
         }
         return bytes;
     }
