@@ -1,16 +1,18 @@
 package dev.rollcall.agent.consul;
 
 import dev.rollcall.agent.base.GoDuration;
+import dev.rollcall.agent.base.Spelling;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
+import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,16 +33,28 @@ record SessionRequest(
     private static final int MAX_TEXT = 512;
     private static final int MAX_CHECKS = 64;
 
+    private static final List<String> FIELDS = List.of(
+            "Name",
+            "Node",
+            "TTL",
+            "Behavior",
+            "LockDelay",
+            "Checks",
+            "NodeChecks",
+            "ServiceChecks",
+            "Namespace",
+            "Partition");
+
     /**
      * Parses the body of a request. Field names are case-insensitive. Each field is removed as it is read.
      *
      * @param node name of this agent
      */
-    static SessionRequest parse(JsonObject body, String id, String node, Consumer<String> warnings) {
+    static SessionRequest parse(JsonObject body, String id, String node) {
         Map<String, Object> fields = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         body.forEach(field -> {
             if (field.getValue() != null) {
-                fields.put(field.getKey().toLowerCase(Locale.ROOT), field.getValue());
+                fields.put(field.getKey(), field.getValue());
             }
         });
         String behavior = text(fields, "Behavior", "release");
@@ -71,24 +85,28 @@ record SessionRequest(
         if (checks != null && !checks.isEmpty()) {
             definition.put("Checks", checks);
         }
-        warnOfIgnored(fields, definition, text -> warnings.accept("session/create: " + text));
+        refuseScopes(fields);
+        refuseMisspelt(fields.keySet());
         return new SessionRequest(definition, lockDelay, ttl.isZero() ? null : ttl);
     }
 
-    /** Consul accepts unknown fields in sessions, so clients that send some must keep working. */
-    private static void warnOfIgnored(Map<String, Object> fields, JsonObject definition, Consumer<String> warnings) {
-        for (String scope : List.of("Namespace", "Partition")) {
-            if (!List.<Object>of("", "default").contains(Objects.requireNonNullElse(fields.remove(scope), ""))) {
-                warnings.accept(scope + " is not supported: use default, or leave it out");
+    private static void refuseScopes(Map<String, Object> fields) {
+        fields.forEach((name, value) -> {
+            if (Scopes.FIELDS.stream().anyMatch(name::equalsIgnoreCase) && !Scopes.isDefault(value)) {
+                throw new RefusedOperation(RefusedOperation.Kind.INVALID, name + " is not supported: " + Scopes.ADVICE);
             }
-        }
-        // Fields of a session that the client has read.
-        List.of("ID", "CreateIndex", "ModifyIndex").forEach(fields::remove);
-        fields.keySet().stream().findFirst().ifPresent(name -> warnings.accept("unknown field " + name));
-        for (String name : List.of("Checks", "NodeChecks", "ServiceChecks")) {
-            if (definition.getValue(name) instanceof JsonArray checks
-                    && checks.stream().anyMatch(check -> Session.checkId(check).isEmpty())) {
-                warnings.accept("a check has no id");
+        });
+    }
+
+    /** Consul accepts unknown fields in sessions, so only those that look like a known one are refused. */
+    private static void refuseMisspelt(Set<String> unread) {
+        for (String name : unread) {
+            String meant = Spelling.variantOf(name, FIELDS);
+            if (meant != null && !meant.equalsIgnoreCase(name)) {
+                throw new RefusedOperation(
+                        RefusedOperation.Kind.INVALID,
+                        "Request decode failed: unknown field " + Json.encode(JsonReader.shortened(name))
+                                + ": did you mean " + meant + "?");
             }
         }
     }
@@ -132,6 +150,14 @@ record SessionRequest(
         if (value instanceof JsonArray checks
                 && checks.size() <= MAX_CHECKS
                 && checks.encode().length() <= MAX_CHECKS * MAX_TEXT) {
+            for (Object check : checks) {
+                if (Session.checkId(check).isEmpty()) {
+                    throw invalid(name, "the id of a check in each element");
+                }
+                if (check instanceof JsonObject object) {
+                    refuseScopes(object.getMap());
+                }
+            }
             return checks;
         }
         throw invalid(name, "a list of at most " + MAX_CHECKS + " checks");

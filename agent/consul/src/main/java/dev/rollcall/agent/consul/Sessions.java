@@ -12,7 +12,6 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.UUID;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,9 +48,9 @@ public record Sessions(
     public record Creator(Backend backend, boolean durable) {}
 
     /** Creates a session and returns its id. */
-    public Future<String> create(JsonObject body, Consumer<String> warnings) {
+    public Future<String> create(JsonObject body) {
         String id = UUID.randomUUID().toString();
-        SessionRequest request = SessionRequest.parse(body, id, node, warnings);
+        SessionRequest request = SessionRequest.parse(body, id, node);
         Session draft = new Session(id, 0, 0, request.definition(), 0);
         if (draft.isBoundToAgent() && !draft.isOf(node)) {
             if (draft.hasAgentCheck()) {

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.consul.config;
 
+import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.Spelling;
 import dev.rollcall.agent.consul.http.common.JsonBody;
 import java.util.ArrayList;
@@ -49,8 +50,15 @@ final class AgentSettings {
 
     private AgentSettings() {}
 
-    /** Returns one warning for each advice. They show no values, which can be secrets. */
-    static List<String> warnings(List<Field> settings) {
+    /**
+     * Returns one warning for each advice. They show no values, which can be secrets.
+     *
+     * @throws ConfigException if a setting is a misspelt or misplaced definition
+     */
+    static List<String> warnings(List<Field> settings) throws ConfigException {
+        for (Field setting : settings) {
+            refuseDefinition(setting);
+        }
         Map<String, List<Field>> byAdvice = settings.stream()
                 .filter(setting -> !(setting.key().equals("enablelocalscriptchecks") && setting.isSet()))
                 .collect(Collectors.groupingBy(AgentSettings::advice, LinkedHashMap::new, Collectors.toList()));
@@ -71,10 +79,18 @@ final class AgentSettings {
                 return known.getValue();
             }
         }
-        String nearest = setting.value() instanceof String ? null : Spelling.nearest(setting.name(), DEFINITIONS);
-        if (nearest != null) {
-            return "did you mean '" + nearest + "'?";
+        return NO_ADVICE;
+    }
+
+    private static void refuseDefinition(Field setting) throws ConfigException {
+        if (setting.key().equals("name")) {
+            throw setting.wrong("a definition has to be inside 'service' or 'check'");
         }
-        return setting.key().equals("name") ? "a definition has to be inside 'service' or 'check'" : NO_ADVICE;
+        // A definition is a block or a list. Consul's own setting check_update_interval is neither.
+        boolean nested = setting.value() instanceof Field.Block || setting.value() instanceof Field.Items;
+        String meant = nested ? Spelling.variantOf(setting.name(), DEFINITIONS) : null;
+        if (meant != null) {
+            throw setting.wrong("unknown key " + setting.shown() + ": did you mean '" + meant + "'?");
+        }
     }
 }

@@ -25,7 +25,7 @@ public final class ConfigDirs {
     /**
      * Reads all files, and adds their definitions to those of flags and other files.
      *
-     * @param warnings receives a warning for all that has no effect
+     * @param warnings receives a warning for each skipped file, each setting of Consul's agent, and each replaced definition
      */
     public Configured read(ServiceFiles files, Configured others, List<String> warnings) throws ConfigException {
         Definitions definitions = new Definitions(agent, others, warnings);

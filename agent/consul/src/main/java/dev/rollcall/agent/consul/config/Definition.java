@@ -3,6 +3,7 @@ package dev.rollcall.agent.consul.config;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.GoDuration;
 import dev.rollcall.agent.base.Spelling;
+import dev.rollcall.agent.consul.Scopes;
 import dev.rollcall.agent.consul.http.CheckBody;
 import dev.rollcall.agent.consul.http.ServiceBody;
 import dev.rollcall.agent.consul.http.common.JsonBody;
@@ -17,18 +18,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Converts a service or a check of a file to the body of a request that would register it, and that body as the agent converts
- * a request. What a request may not have is left out with a warning.
+ * a request. What a request may not have is an error.
  *
  * @param agent name of this agent
  */
-record Definition(String agent, List<String> warnings) {
-    static final String REPEATED = " is repeated, and only its last value counts: remove the others";
-
-    private static final String MESH = "there is no service mesh";
+record Definition(String agent) {
     private static final JsonObject DEFAULT_WEIGHTS = JsonObject.of("passing", 1, "warning", 1);
 
     private enum Type {
@@ -79,30 +76,16 @@ record Definition(String agent, List<String> warnings) {
             new Schema().with(Type.TEXT, "name").with(Type.NUMBER, "port").with(Type.FLAG, "default");
 
     /**
-     * A service.
-     *
-     * @param id its id in Consul's API
-     * @param definition null if the service is left out
-     */
-    record Service(String id, @Nullable ServiceDefinition definition) {}
-
-    /**
      * A check that is not part of a service's block.
      *
      * @param serviceId empty for a check of the node
      */
     record Check(String serviceId, CheckDefinition definition) {}
 
-    Service service(Field block) throws ConfigException {
+    ServiceDefinition service(Field block) throws ConfigException {
         List<Field> others = new ArrayList<>();
         JsonObject body = read(block, SERVICE, others);
         String id = new JsonBody(body).firstText("id", "name");
-        for (Field field : others) {
-            if (field.key().equals("kind") && !List.of("", "typical").contains(field.text())) {
-                warnings.add(field.place() + ": this service is not registered, because of its 'kind': " + MESH);
-                return new Service(id, null);
-            }
-        }
         List<Field> checks = new ArrayList<>();
         JsonArray ports = new JsonArray();
         List<Field> lastChecks = new ArrayList<>();
@@ -113,7 +96,10 @@ record Definition(String agent, List<String> warnings) {
                 case "check" -> lastChecks.addAll(field.blocks());
                 case "meta" -> textMap(field).forEach(part(body, "meta")::put);
                 case "locality" -> part(body, "locality").mergeIn(read(field, LOCALITY, List.of()));
-                case "weights" -> body.put("weights", DEFAULT_WEIGHTS.copy().mergeIn(read(field, WEIGHTS, List.of())));
+                case "weights" -> {
+                    JsonObject earlier = body.getJsonObject("weights", DEFAULT_WEIGHTS);
+                    body.put("weights", earlier.copy().mergeIn(read(field, WEIGHTS, List.of())));
+                }
                 case "taggedaddresses" -> {
                     for (Field address : field.fields()) {
                         part(body, "taggedaddresses").put(address.name(), read(address, ADDRESS, List.of()));
@@ -124,40 +110,29 @@ record Definition(String agent, List<String> warnings) {
                         ports.add(read(port, PORT, List.of()));
                     }
                 }
-                case "kind" -> {
-                    // Already read.
-                }
-                default -> ignore(field);
+                default -> refuseUnsupported(field);
             }
         }
         checks.addAll(lastChecks);
         body.put("checks", checksOfService(checks, id)).put("ports", ports);
-        return new Service(id, convert(block, () -> ServiceBody.parse(new JsonBody(body), agent)));
+        return convert(block, () -> ServiceBody.parse(new JsonBody(body), agent));
     }
 
-    /** A check that is left out still counts for the default ids of the others, by which clients report to them. */
-    private JsonArray checksOfService(List<Field> blocks, String serviceId) throws ConfigException {
+    /** Each check is converted by itself too, so that an error has its line. */
+    private static JsonArray checksOfService(List<Field> blocks, String serviceId) throws ConfigException {
         List<Field> checks = blocks.stream().filter(Field::isSet).toList();
         JsonArray bodies = new JsonArray();
         for (int number = 1; number <= checks.size(); number++) {
             Field block = checks.get(number - 1);
             JsonObject body = checkBody(block);
-            if (body != null) {
-                String defaultId = ServiceBody.checkId(serviceId, number, checks.size());
-                bodies.add(
-                        body.put("checkid", parseCheck(block, body, defaultId).id()));
-            }
+            String defaultId = ServiceBody.checkId(serviceId, number, checks.size());
+            bodies.add(body.put("checkid", parseCheck(block, body, defaultId).id()));
         }
         return bodies;
     }
 
-    /** Returns null if the check is left out. */
-    @Nullable
     Check check(Field block) throws ConfigException {
-        JsonObject body = block.isSet() ? checkBody(block) : null;
-        if (body == null) {
-            return null;
-        }
+        JsonObject body = checkBody(block);
         String id = new JsonBody(body).firstText("checkid", "id", "name");
         if (id.isEmpty()) {
             throw block.wrong("this check needs an 'id' or a 'name'");
@@ -169,47 +144,33 @@ record Definition(String agent, List<String> warnings) {
         return convert(block, () -> CheckBody.parse(new JsonBody(body), defaultId, ""));
     }
 
-    private @Nullable JsonObject checkBody(Field block) throws ConfigException {
+    private static JsonObject checkBody(Field block) throws ConfigException {
         List<Field> others = new ArrayList<>();
         JsonObject body = read(block, CHECK, others);
-        for (Field field : others) {
-            if (field.isSet()
-                    && CheckBody.OTHER_TYPES.stream().map(JsonBody::normalized).anyMatch(field.key()::equals)) {
-                warnings.add(field.place() + ": this check is left out, because " + field.shown()
-                        + " is not supported, so that its failures go unnoticed: use http, tcp, grpc, args or ttl");
-                return null;
-            }
-        }
         for (Field field : others) {
             if (field.key().equals("header")) {
                 for (Field header : field.fields()) {
                     part(body, "header").put(header.name(), new JsonArray(header.texts()));
                 }
             } else {
-                ignore(field);
+                refuseUnsupported(field);
             }
-        }
-        if (!body.getString("dockercontainerid", "").isEmpty()) {
-            warnings.add(
-                    block.place() + ": this check runs 'docker exec', for which a stopped container is only a warning:"
-                            + " add a tcp check to stop its traffic");
         }
         return body;
     }
 
-    private void ignore(Field field) throws ConfigException {
-        String reason = switch (field.key()) {
-            case "connect", "proxy", "proxydestination" -> MESH;
-            case "token" -> "the agent registers its services as --agent-user";
-            case "namespace", "partition" -> "there are no namespaces and partitions";
-            case "shell" -> "'args' is run without one";
-            default -> "it has no meaning here";
+    /** Refuses a field that the agent cannot obey, unless it asks for nothing. */
+    static void refuseUnsupported(Field field) throws ConfigException {
+        String advice = switch (field.key()) {
+            // As in a request, these change no result.
+            case "token", "shell", "outputmaxsize" -> null;
+            case "namespace", "partition" -> Scopes.isDefault(field.value()) ? null : Scopes.ADVICE;
+            case "kind" -> field.value().equals("typical") ? null : "there is no service mesh: remove this service";
+            case "connect", "proxy", "proxydestination" -> "there is no service mesh: remove it";
+            default -> "use a check with http, tcp, grpc, args or ttl";
         };
-        if (field.isSet() && !field.value().equals("default")) {
-            String inner = field.key().equals("connect") && !field.fields().isEmpty()
-                    ? " with " + field.fields().get(0).shown()
-                    : "";
-            warnings.add(field.place() + ": " + field.shown() + inner + " is ignored: " + reason);
+        if (advice != null && field.isSet()) {
+            throw field.wrong(field.shown() + " is not supported: " + advice);
         }
     }
 
@@ -218,7 +179,7 @@ record Definition(String agent, List<String> warnings) {
      *
      * @param others receives the other fields
      */
-    private JsonObject read(Field block, Schema schema, List<Field> others) throws ConfigException {
+    private static JsonObject read(Field block, Schema schema, List<Field> others) throws ConfigException {
         JsonObject body = new JsonObject();
         for (Field field : block.fields()) {
             Type type = schema.types.get(field.key());
@@ -227,9 +188,7 @@ record Definition(String agent, List<String> warnings) {
                 throw field.wrong("unknown key " + field.shown() + " in " + block.shown()
                         + (nearest == null ? ": remove it" : ": did you mean '" + nearest + "'?"));
             }
-            if (body.containsKey(field.key())) {
-                warnings.add(field.place() + ": " + field.shown() + REPEATED);
-            }
+            Object earlier = body.getValue(field.key());
             switch (type) {
                 case TEXT -> body.put(field.key(), field.text());
                 case TEXTS -> body.put(field.key(), new JsonArray(field.texts()));
@@ -237,6 +196,9 @@ record Definition(String agent, List<String> warnings) {
                 case FLAG -> body.put(field.key(), field.flag());
                 case DURATION -> body.put(field.key(), duration(field));
                 case OTHER -> others.add(field);
+            }
+            if (earlier != null && !earlier.equals(body.getValue(field.key()))) {
+                throw field.repeated();
             }
         }
         return body;

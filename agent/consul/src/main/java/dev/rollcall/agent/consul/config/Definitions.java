@@ -13,29 +13,30 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Combines definition files as Consul does: a later definition replaces an earlier one with the same id. */
+/** Combines definition files as Consul does: a later definition replaces an earlier one with the same id. The id of a check counts within its service. */
 final class Definitions {
     private final Configured others;
     private final List<String> warnings;
     private final Definition definition;
-    private final Map<String, Definition.Service> services = new LinkedHashMap<>();
+    private final Map<String, ServiceDefinition> services = new LinkedHashMap<>();
     private final Map<String, Field> serviceBlocks = new HashMap<>();
-    private final Map<String, Definition.Check> checks = new LinkedHashMap<>();
-    private final Map<String, Field> checkBlocks = new LinkedHashMap<>();
+    private final Map<List<String>, Definition.Check> checks = new LinkedHashMap<>();
+    private final Map<List<String>, Field> checkBlocks = new LinkedHashMap<>();
     private final Map<String, String> nodeMeta = new LinkedHashMap<>();
     private NodeSettings node;
 
     /**
      * @param agent name of this agent
      * @param others what flags and other files define
-     * @param warnings receives a warning for all that has no effect
+     * @param warnings receives a warning for each setting of Consul's agent, and for each replaced definition
      */
     Definitions(String agent, Configured others, List<String> warnings) {
         this.others = others;
         this.node = others.node();
         this.warnings = warnings;
-        this.definition = new Definition(agent, warnings);
+        this.definition = new Definition(agent);
     }
 
     /** Adds the next file. */
@@ -44,7 +45,7 @@ final class Definitions {
         boolean json = file.toString().endsWith(".json") || text.stripLeading().startsWith("{");
         List<Field> settings = new ArrayList<>();
         List<Field> single = new ArrayList<>();
-        for (Field field : json ? JsonFile.parse(file, text, warnings) : HclFile.parse(file, text)) {
+        for (Field field : json ? JsonFile.parse(file, text) : HclFile.parse(file, text)) {
             switch (field.key()) {
                 case "services", "checks" -> add(field);
                 case "service", "check" -> single.add(field);
@@ -56,6 +57,7 @@ final class Definitions {
                     String id = field.text();
                     node = Definition.convert(field, () -> new NodeSettings(id, node.meta(), node.checks()));
                 }
+                case "partition" -> Definition.refuseUnsupported(field);
                 default -> settings.add(field);
             }
         }
@@ -68,21 +70,20 @@ final class Definitions {
     private void add(Field field) throws ConfigException {
         for (Field block : field.blocks()) {
             if (field.key().startsWith("service")) {
-                Definition.Service service = definition.service(block);
-                services.put(service.id(), service);
-                place(serviceBlocks, service.id(), block);
-            } else {
+                ServiceDefinition service = definition.service(block);
+                String id = service.registeredId();
+                services.put(id, service);
+                warnIfReplaced(serviceBlocks.put(id, block), id, block);
+            } else if (block.isSet()) {
                 Definition.Check check = definition.check(block);
-                if (check != null) {
-                    checks.put(check.definition().id(), check);
-                    place(checkBlocks, check.definition().id(), block);
-                }
+                List<String> key = List.of(check.serviceId(), check.definition().id());
+                checks.put(key, check);
+                warnIfReplaced(checkBlocks.put(key, block), check.definition().id(), block);
             }
         }
     }
 
-    private void place(Map<String, Field> blocks, String id, Field block) {
-        Field earlier = blocks.put(id, block);
+    private void warnIfReplaced(@Nullable Field earlier, String id, Field block) {
         if (earlier != null) {
             warnings.add(block.place() + ": this definition replaces the one in " + earlier.place()
                     + ", which has the same id '" + id + "'");
@@ -98,29 +99,22 @@ final class Definitions {
                         + "' too: remove one of them");
             }
         }
-        Map<String, ServiceDefinition> all = new LinkedHashMap<>();
-        services.forEach((id, service) -> {
-            if (service.definition() != null) {
-                all.put(id, service.definition());
-            }
-        });
-        for (Map.Entry<String, Field> each : checkBlocks.entrySet()) {
-            attach(each.getKey(), each.getValue(), all);
+        Map<String, ServiceDefinition> all = new LinkedHashMap<>(services);
+        for (Map.Entry<List<String>, Field> each : checkBlocks.entrySet()) {
+            attach(Objects.requireNonNull(checks.get(each.getKey())), each.getValue(), all);
         }
         return new Configured(
                 Stream.concat(others.services().stream(), all.values().stream()).toList(), node);
     }
 
-    private void attach(String id, Field block, Map<String, ServiceDefinition> all) throws ConfigException {
-        Definition.Check check = Objects.requireNonNull(checks.get(id));
+    private void attach(Definition.Check check, Field block, Map<String, ServiceDefinition> all)
+            throws ConfigException {
         ServiceDefinition service = all.get(check.serviceId());
         if (service != null) {
             List<CheckDefinition> its = new ArrayList<>(service.checks());
-            its.removeIf(other -> other.id().equals(id));
+            its.removeIf(other -> other.id().equals(check.definition().id()));
             its.add(check.definition());
             all.put(check.serviceId(), Definition.convert(block, () -> service.withChecks(its)));
-        } else if (services.containsKey(check.serviceId())) {
-            warnings.add(block.place() + ": this check is left out, like its service");
         } else if (check.serviceId().isEmpty()) {
             Stream<CheckDefinition> ofNode = Stream.concat(node.checks().stream(), Stream.of(check.definition()));
             changeNode(block, ofNode.toList());

@@ -44,6 +44,10 @@ record Field(String name, Object value, Path file, int line) {
         return new ConfigException(place() + ": " + what);
     }
 
+    ConfigException repeated() {
+        return wrong(shown() + " is repeated, so that a value would be lost: give it once");
+    }
+
     /** Returns this block, or the blocks of this list. Consul takes both forms for most fields. */
     List<Field> blocks() throws ConfigException {
         List<Field> blocks = value instanceof Items list ? list.items() : List.of(this);
@@ -92,7 +96,7 @@ record Field(String name, Object value, Path file, int line) {
     boolean isSet() {
         if (value instanceof Block block) {
             // An empty sidecar_service asks for a proxy.
-            return block.fields().stream().anyMatch(field -> field.value() instanceof Block || field.isSet());
+            return block.fields().stream().anyMatch(field -> field.key().equals("sidecarservice") || field.isSet());
         }
         if (value instanceof Items list) {
             return !list.items().isEmpty();

@@ -17,15 +17,15 @@ import java.util.List;
 import java.util.Map;
 
 /** Parses a JSON file into fields with their lines. As in Consul, null is the same as a missing field. */
-record JsonFile(Path file, JsonParser parser, List<String> warnings) {
+record JsonFile(Path file, JsonParser parser) {
     private static final StreamReadConstraints LIMITS =
             StreamReadConstraints.builder().maxNestingDepth(Field.MAX_DEPTH).build();
     private static final JsonFactory FACTORY =
             JsonFactory.builder().streamReadConstraints(LIMITS).build();
 
-    static List<Field> parse(Path file, String text, List<String> warnings) throws ConfigException {
+    static List<Field> parse(Path file, String text) throws ConfigException {
         try (JsonParser parser = FACTORY.createParser(text)) {
-            return new JsonFile(file, parser, warnings).root();
+            return new JsonFile(file, parser).root();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -55,21 +55,22 @@ record JsonFile(Path file, JsonParser parser, List<String> warnings) {
         }
     }
 
-    private Field.Block block() throws IOException {
+    private Field.Block block() throws IOException, ConfigException {
         Map<String, Field> fields = new LinkedHashMap<>();
         for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
             int line = parser.currentTokenLocation().getLineNr();
             if (parser.nextToken() != JsonToken.VALUE_NULL) {
                 Field field = new Field(name, value(name), file, line);
-                if (fields.put(name, field) != null) {
-                    warnings.add(field.place() + ": " + field.shown() + Definition.REPEATED);
+                Field earlier = fields.put(name, field);
+                if (earlier != null && !earlier.value().equals(field.value())) {
+                    throw field.repeated();
                 }
             }
         }
         return new Field.Block(List.copyOf(fields.values()));
     }
 
-    private Object value(String name) throws IOException {
+    private Object value(String name) throws IOException, ConfigException {
         return switch (parser.currentToken()) {
             case START_OBJECT -> block();
             case START_ARRAY -> {

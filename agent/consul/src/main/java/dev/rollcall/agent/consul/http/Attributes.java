@@ -7,8 +7,6 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 
 /**
  * Attributes of an instance that only Consul knows, as stored in {@link
@@ -19,9 +17,6 @@ record Attributes(JsonObject json) {
 
     /** Whether an external service says that it speaks the protocol of Consul's mesh. It has no effect. */
     static final String CONNECT_NATIVE = "connectNative";
-
-    /** The numbers of TTL checks in their default ids, by the number that release 7571685 has given them. */
-    static final String RENUMBERED = "renumbered";
 
     /** The tags as they were given, if some are empty or repeated. */
     static final String TAGS = "tags";
@@ -63,13 +58,6 @@ record Attributes(JsonObject json) {
             }
         }
         return ports.isEmpty() ? new JsonArray(ConsulPorts.of(instance.ports(), instance.port())) : ports;
-    }
-
-    /** Returns the ids of the {@link #RENUMBERED} checks by their former ids. */
-    Map<String, String> renumberedChecks(String serviceId) {
-        String prefix = "service:" + serviceId + ":";
-        return object(RENUMBERED).stream()
-                .collect(Collectors.toMap(each -> prefix + each.getKey(), each -> prefix + each.getValue()));
     }
 
     /** Returns the tags as they were given, unless an override has replaced them. */

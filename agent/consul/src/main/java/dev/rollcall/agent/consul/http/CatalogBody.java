@@ -57,7 +57,7 @@ record CatalogBody(
         ExternalNode node = new ExternalNode(name, nodeAddress, state);
         List<JsonBody> given = body.checks();
         ServiceDefinition service = service(body.object("Service"), name, node.address());
-        body.ignore("Locality");
+        body.refuse("a node has none, so set it in Service", "Locality");
         body.refuseUnread();
         Stream<String> serviceIds =
                 given.stream().map(check -> check.text("ServiceID")).filter(id -> !id.isEmpty());
@@ -125,8 +125,13 @@ record CatalogBody(
             throw new InvalidServiceException("Missing CheckID or Name of a check");
         }
         JsonObject fields = body.object("Definition").copy();
-        // Consul's Go client sends each duration under two names.
-        fields.fieldNames().removeIf(name -> name.endsWith("Duration"));
+        // Consul's Go client sends each duration under two names, and node-consul only under the longer one.
+        for (String name : List.of("Interval", "Timeout", "DeregisterCriticalServiceAfter")) {
+            Object duration = fields.remove(name + "Duration");
+            if (!new JsonBody(fields).isSet(name)) {
+                fields.put(name, duration);
+            }
+        }
         completeTargets(fields, address);
         boolean probed = new JsonBody(fields).isSet();
         String notes = !probed && !body.text("Output").isEmpty() ? body.text("Output") : body.text("Notes");

@@ -13,18 +13,14 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Converts check definitions of Consul clients, with Consul's default values. */
 public final class CheckBody {
     /** The fields of the types of checks that are not supported. */
-    public static final List<String> OTHER_TYPES =
+    private static final List<String> OTHER_TYPES =
             List.of("Script", "UDP", "H2PING", "OSService", "AliasNode", "AliasService", "ProxyHTTP", "ProxyGRPC");
-
-    /** Those that a release has ignored beside a supported type. */
-    private static final List<String> TOLERATED_TYPES = List.of("Script", "ProxyHTTP", "ProxyGRPC");
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration SCRIPT_TIMEOUT = Duration.ofSeconds(30);
@@ -40,15 +36,7 @@ public final class CheckBody {
      * @throws InvalidServiceException if the definition is invalid or has an unsupported type
      */
     public static CheckDefinition parse(JsonBody body, String defaultId, String defaultName) {
-        for (String type : OTHER_TYPES) {
-            if (body.isSet(type)) {
-                String problem = type + " is not supported: use TTL, HTTP, TCP, GRPC or Args";
-                if (!TOLERATED_TYPES.contains(type) || TYPES.stream().noneMatch(body::isSet)) {
-                    throw new InvalidServiceException(problem);
-                }
-                body.refuseFault(problem);
-            }
-        }
+        OTHER_TYPES.forEach(type -> body.refuse("use TTL, HTTP, TCP, GRPC or Args", type));
         body.refuseScopes();
         CheckAction action = action(body);
         String id = body.firstText("CheckID", "ID");
@@ -78,12 +66,9 @@ public final class CheckBody {
         body.ignore("Interval", "Timeout", "Shell", "Method", "Header", "Body", "DisableRedirects");
         body.ignore("TLSSkipVerify", "TLSServerName", "TCPUseTLS", "GRPCUseTLS", "H2PingUseTLS");
         body.ignore("ID", "ServiceID", "Token", "OutputMaxSize");
-        CheckDefinition withoutWarning = check.build();
-        Supplier<Integer> failures = () -> Math.max(0, body.number("FailuresBeforeWarning"));
-        CheckDefinition complete =
-                body.optional(() -> check.warnAfter(failures.get()).build(), withoutWarning);
+        check.warnAfter(Math.max(0, body.number("FailuresBeforeWarning")));
         body.refuseUnread();
-        return complete;
+        return check.build();
     }
 
     private static Status initialStatus(String text) {
@@ -95,9 +80,11 @@ public final class CheckBody {
 
     private static CheckAction action(JsonBody body) {
         List<String> types = TYPES.stream().filter(body::isSet).toList();
-        if (types.size() > 1 && !types.equals(List.of("ScriptArgs", "Args"))) {
-            body.refuseFault("Invalid check: " + String.join(" and ", types)
-                    + " cannot be combined, only the first can run: use a check for each");
+        boolean twoNames = types.equals(List.of("ScriptArgs", "Args"))
+                && body.texts("Args").equals(body.texts("ScriptArgs"));
+        if (types.size() > 1 && !twoNames) {
+            throw new InvalidServiceException(
+                    "Invalid check: " + String.join(" and ", types) + " cannot be combined: use a check for each");
         }
         String container = body.text("DockerContainerID");
         if (!container.isEmpty() && (container.startsWith("-") || !(body.isSet("Args") || body.isSet("ScriptArgs")))) {
@@ -138,7 +125,7 @@ public final class CheckBody {
             return null;
         }
         CheckTls tls = new CheckTls(null, !body.flag("TLSSkipVerify"));
-        return body.optional(() -> tls.withServerName(body.text("TLSServerName")), tls);
+        return tls.withServerName(body.text("TLSServerName"));
     }
 
     private static Map<String, List<String>> headers(JsonBody body) {

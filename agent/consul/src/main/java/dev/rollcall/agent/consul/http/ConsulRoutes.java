@@ -84,7 +84,7 @@ public final class ConsulRoutes {
         this.sites = new Datacenters(this.catalog, registry.table());
         this.cluster = new ClusterRoutes(agent, this.catalog.byNode());
         this.services = new ServiceRoutes(registry.services(), queries, agent, gate);
-        this.registration = new RegistrationRoutes(registrar, registry.services(), agent.name());
+        this.registration = new RegistrationRoutes(registrar, agent.name());
     }
 
     /** Returns the number of lists being sent. */
@@ -139,25 +139,30 @@ public final class ConsulRoutes {
     private void mountWrites(Router router) {
         put(router, "/v1/catalog/register", external::register);
         put(router, "/v1/catalog/deregister", external::deregister);
-        put(router, "/v1/agent/force-leave/:name", external::forceLeave);
+        put(router, "/v1/agent/force-leave/:name", external::forceLeave, "prune");
         put(router, "/v1/agent/join/:address", cluster::join);
-        put(router, "/v1/agent/service/register", registration::register);
+        put(router, "/v1/agent/service/register", registration::register, "replace-existing-checks");
         put(router, "/v1/agent/service/deregister/:id", registration::deregister);
-        put(router, "/v1/agent/service/maintenance/:id", registration::maintenance);
-        put(router, "/v1/agent/maintenance", registration::agentMaintenance);
+        put(router, "/v1/agent/service/maintenance/:id", registration::maintenance, "enable", "reason");
+        put(router, "/v1/agent/maintenance", registration::agentMaintenance, "enable", "reason");
         put(router, "/v1/agent/check/register", registration::registerCheck);
         put(router, "/v1/agent/check/deregister/:id", registration::deregisterCheck);
-        put(router, "/v1/agent/check/pass/:id", context -> registration.report(context, Status.PASSING));
-        put(router, "/v1/agent/check/warn/:id", context -> registration.report(context, Status.WARNING));
-        put(router, "/v1/agent/check/fail/:id", context -> registration.report(context, Status.CRITICAL));
+        put(router, "/v1/agent/check/pass/:id", context -> registration.report(context, Status.PASSING), "note");
+        put(router, "/v1/agent/check/warn/:id", context -> registration.report(context, Status.WARNING), "note");
+        put(router, "/v1/agent/check/fail/:id", context -> registration.report(context, Status.CRITICAL), "note");
         put(router, "/v1/agent/check/update/:id", registration::update);
     }
 
-    private void put(Router router, String path, Handler<RoutingContext> handler) {
+    /** @param parameters those that only this route takes */
+    private void put(Router router, String path, Handler<RoutingContext> handler, String... parameters) {
         route(router, path, HttpMethod.PUT)
                 .handler(new CrossOriginFilter(ConsulResponse::error))
                 .handler(ApiRequest.handler(gate::identifyWriter))
-                .handler(context -> checkParameters(context, path))
+                .handler(context -> {
+                    nameWildcard(context, path);
+                    CommonParameters.checkChange(context, parameters);
+                    context.next();
+                })
                 .handler(JsonBody.reader(bodies))
                 .handler(handler);
         route(router, path).handler(AllowedMethods.refuse("OPTIONS,PUT", ConsulResponse::error));
@@ -173,9 +178,11 @@ public final class ConsulRoutes {
     }
 
     private void get(Router router, String path, UnaryOperator<Route> guard, Handler<RoutingContext> handler) {
-        guard.apply(route(router, path, HttpMethod.GET).method(HttpMethod.HEAD))
-                .handler(context -> checkParameters(context, path))
-                .handler(handler);
+        guard.apply(route(router, path, HttpMethod.GET).method(HttpMethod.HEAD)).handler(context -> {
+            nameWildcard(context, path);
+            CommonParameters.checkRead(context);
+            handler.handle(context);
+        });
         route(router, path).handler(AllowedMethods.refuse("OPTIONS,GET", ConsulResponse::error));
     }
 
@@ -192,8 +199,8 @@ public final class ConsulRoutes {
         return route(router, path).method(method).failureHandler(context -> ConsulErrors.send(context, MAX_BODY_BYTES));
     }
 
-    /** Gives the wildcard its name, and checks the common parameters. */
-    private void checkParameters(RoutingContext context, String path) {
+    /** Gives the wildcard its name. */
+    private static void nameWildcard(RoutingContext context, String path) {
         int parameter = path.indexOf(':');
         if (parameter >= 0) {
             String given = context.normalizedPath();
@@ -203,6 +210,5 @@ public final class ConsulRoutes {
             String escaped = given.substring(parameter).replace("+", "%2B");
             context.pathParams().put(path.substring(parameter + 1), URLDecoder.decode(escaped, StandardCharsets.UTF_8));
         }
-        CommonParameters.check(context, gate.tolerated());
     }
 }

@@ -2,6 +2,7 @@ package dev.rollcall.agent.consul.http;
 
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.consul.http.common.CommonParameters;
 import dev.rollcall.agent.consul.http.common.ConsulResponse;
 import dev.rollcall.agent.consul.http.common.JsonBody;
 import dev.rollcall.agent.discovery.access.Permit;
@@ -71,6 +72,7 @@ record ExternalRoutes(ExternalRegistrar external, Registrar registrar, Lookup ta
     }
 
     private JsonBody body(RoutingContext context) {
+        CommonParameters.requireDatacenter(context, table.directory());
         JsonBody body = JsonBody.of(context);
         if (body.text("Node").isEmpty()) {
             throw new InvalidServiceException("Must provide node");
@@ -105,6 +107,7 @@ record ExternalRoutes(ExternalRegistrar external, Registrar registrar, Lookup ta
 
     /** Removes an agent that has vanished, or that claims the name of another host. One that runs writes its record again. */
     void forceLeave(RoutingContext context) {
+        CommonParameters.requireDatacenter(context, table.directory());
         String name = context.pathParam("name");
         Permit permit = Permit.of(ApiRequest.of(context));
         permit.requireAll()

@@ -4,38 +4,27 @@ import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.consul.http.common.JsonBody;
 import dev.rollcall.agent.discovery.access.Permit;
-import dev.rollcall.agent.discovery.access.ToleratedRequests;
 import dev.rollcall.agent.discovery.registration.Registrar;
-import dev.rollcall.registry.local.LocalService;
-import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
-import java.util.List;
-import java.util.function.Function;
 
 /** Routes below {@code /v1/agent} that register services and checks with this agent, and change their status. */
 final class RegistrationRoutes {
     private final Registrar registrar;
     private final String agent;
-    private final Function<String, Future<List<LocalService>>> byFormerCheck;
 
     /** @param agent name of this agent */
-    RegistrationRoutes(Registrar registrar, LocalServices services, String agent) {
+    RegistrationRoutes(Registrar registrar, String agent) {
         this.registrar = registrar;
         this.agent = agent;
-        this.byFormerCheck = services.index(service -> Attributes.of(service.attributes())
-                .renumberedChecks(service.registeredId())
-                .keySet());
     }
 
     void register(RoutingContext context) {
-        ServiceDefinition definition =
-                ServiceBody.parse(JsonBody.tolerant(context, body -> "service " + body.text("Name")), agent);
+        ServiceDefinition definition = ServiceBody.parse(JsonBody.of(context), agent);
         boolean replace = Parameters.flag(context, "replace-existing-checks");
         Permit permit = permit(context);
         Future<?> registered = registrar
@@ -59,7 +48,7 @@ final class RegistrationRoutes {
     }
 
     void registerCheck(RoutingContext context) {
-        JsonBody body = JsonBody.tolerant(context, check -> "check " + check.text("Name"));
+        JsonBody body = JsonBody.of(context);
         String serviceId = body.text("ServiceID");
         if (body.text("Name").isEmpty()) {
             throw new InvalidServiceException("Missing check name");
@@ -78,7 +67,7 @@ final class RegistrationRoutes {
     }
 
     void update(RoutingContext context) {
-        JsonBody body = JsonBody.tolerant(context, update -> "check/update");
+        JsonBody body = JsonBody.of(context);
         String status = body.text("Status");
         if (!Check.BY_SEVERITY.contains(status)) {
             throw new InvalidServiceException("Invalid check status: use passing, warning or critical");
@@ -89,27 +78,7 @@ final class RegistrationRoutes {
     }
 
     private void report(RoutingContext context, Status status, String output) {
-        String id = context.pathParam("id");
-        respond(context, byFormerCheck.apply(id).compose(renumbered -> {
-            if (renumbered.isEmpty()) {
-                return report(context, id, status, output);
-            }
-            Instance owner = renumbered.get(0).instance();
-            String current = Attributes.of(owner.details().attributes())
-                    .renumberedChecks(owner.registeredId())
-                    .getOrDefault(id, id);
-            ToleratedRequests.of(ApiRequest.of(context))
-                    .accept("a report to " + id + " went to " + current + ", because Check counts before Checks");
-            // A TTL check with the former id can remain from an earlier registration.
-            return report(context, id, status, output)
-                    .transform(direct -> report(context, current, status, output)
-                            .recover(cause ->
-                                    direct.succeeded() ? Future.succeededFuture() : Future.failedFuture(cause)));
-        }));
-    }
-
-    private Future<Void> report(RoutingContext context, String id, Status status, String output) {
-        return registrar.checks().report(permit(context), id, status, output);
+        respond(context, registrar.checks().report(permit(context), context.pathParam("id"), status, output));
     }
 
     private static String reason(RoutingContext context) {

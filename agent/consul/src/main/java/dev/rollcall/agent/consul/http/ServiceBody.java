@@ -2,7 +2,6 @@ package dev.rollcall.agent.consul.http;
 
 import dev.rollcall.agent.consul.http.common.JsonBody;
 import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NamedPorts;
@@ -15,7 +14,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Converts service definitions of Consul clients. */
@@ -53,10 +51,9 @@ public final class ServiceBody {
             throw new InvalidServiceException(
                     "Invalid service: its name or id is longer than " + MAX_NAME + " characters");
         }
-        JsonArray ports = body.optional(() -> ports(body), new JsonArray());
-        int defaultPort = ports.isEmpty() ? 0 : body.optional(() -> defaultPort(body), 0);
-        int port = defaultPort == 0 ? body.number("Port") : defaultPort;
-        JsonObject attributes = attributes(body, port, defaultPort == 0 ? new JsonArray() : ports);
+        JsonArray ports = ports(body);
+        int port = ports.isEmpty() ? body.number("Port") : defaultPort(body);
+        JsonObject attributes = attributes(body, port, ports);
         ServiceDefinition.Builder service = ServiceDefinition.named(Labels.of(name))
                 .id(Labels.ofInstance(id, agent))
                 .address(body.text("Address").isEmpty() ? null : address(body))
@@ -70,7 +67,7 @@ public final class ServiceBody {
             attributes.put(Attributes.TAGS, new JsonArray(tags));
         }
         body.textMap("Meta").forEach(service::meta);
-        StatusWeights weights = weights(body.part(body.object("Weights")));
+        StatusWeights weights = weights(new JsonBody(body.object("Weights")));
         if (weights != null) {
             service.weight(StatusWeights.toWeight(weights.passing()));
         }
@@ -95,31 +92,11 @@ public final class ServiceBody {
         // There are no ACLs. The others are fields of a service that the client has read.
         body.ignore("Token", "Service", "Datacenter", "ContentHash", "CreateIndex", "ModifyIndex");
         body.refuseUnread();
-        JsonObject renumbered = body.part(body.object("Check")).isSet() ? renumbered(id, parsed) : new JsonObject();
-        if (!renumbered.isEmpty()) {
-            attributes.put(Attributes.RENUMBERED, renumbered);
-        }
         return service.attributes(none -> none.withNames(name, id)
                         .withWeights(weights)
                         .withPorts(NamedPorts.usable(attributes.getValue(Attributes.PORTS)))
                         .withConsulExtension(attributes.isEmpty() ? "" : attributes.encode()))
                 .build();
-    }
-
-    /** Release 7571685 counts {@code Check} after {@code Checks}. Its numbers stay valid unless another TTL check has them. */
-    private static JsonObject renumbered(String id, List<CheckDefinition> checks) {
-        int count = checks.size();
-        IntPredicate takesReports = number -> checks.stream()
-                .anyMatch(check ->
-                        check.action() instanceof CheckAction.Ttl && check.id().equals(checkId(id, number, count)));
-        JsonObject numbers = new JsonObject();
-        for (int former = 1; former <= Math.min(count, ServiceDefinition.MAX_CHECKS); former++) {
-            int current = former % count + 1;
-            if (takesReports.test(current) && !takesReports.test(former)) {
-                numbers.put(String.valueOf(former), current);
-            }
-        }
-        return numbers;
     }
 
     /** Returns the default id of a check of a service, counted from 1. */
@@ -135,7 +112,7 @@ public final class ServiceBody {
                     "Invalid service: Consul's service mesh is not supported: leave out Kind, Connect and Proxy");
         }
         body.refuse("there is no service mesh, so leave it out", "Connect", "Proxy");
-        body.refuse("leave it out", "PeerName");
+        body.refuse("there are no peers, so leave it out", "PeerName");
         body.refuseScopes();
     }
 
@@ -176,27 +153,28 @@ public final class ServiceBody {
         int passing = weights.number("Passing");
         int warning = weights.number("Warning");
         weights.refuseUnread();
-        if (Math.min(passing, warning) < 0 || Math.max(passing, warning) > MAX_WEIGHT) {
-            weights.refuseFault("Invalid Weights: use 1 to " + MAX_WEIGHT + ", for Warning also 0");
+        if (!weights.isSet()) {
+            return null;
         }
-        int usablePassing = Math.max(1, Math.min(passing, MAX_WEIGHT));
-        int usableWarning = Math.max(0, Math.min(warning, MAX_WEIGHT));
-        return weights.isSet() ? new StatusWeights(usablePassing, usableWarning) : null;
+        if (passing < 1 || warning < 0 || Math.max(passing, warning) > MAX_WEIGHT) {
+            throw new InvalidServiceException("Invalid Weights: use 1 to " + MAX_WEIGHT + ", for Warning also 0");
+        }
+        return new StatusWeights(passing, warning);
     }
 
     /** Returns the attributes that the registry does not have, without zero values. */
     private static JsonObject attributes(JsonBody body, int port, JsonArray ports) {
         JsonObject attributes = JsonObject.of(Attributes.TAGGED_ADDRESSES, taggedAddresses(body));
-        JsonBody locality = body.part(body.object("Locality"));
+        JsonBody locality = new JsonBody(body.object("Locality"));
         attributes.put(Attributes.REGION, locality.text("Region"));
         locality.ignore("Zone");
         locality.refuseUnread();
-        String socket = body.optional(() -> body.text("SocketPath"), "");
+        String socket = body.text("SocketPath");
         if (!socket.isEmpty() && (port != 0 || body.isSet("Address"))) {
-            body.refuseFault("Invalid service: SocketPath cannot be combined with an address or a port");
-        } else {
-            attributes.put(Attributes.SOCKET_PATH, socket);
+            throw new InvalidServiceException(
+                    "Invalid service: SocketPath cannot be combined with an address or a port: remove one of them");
         }
+        attributes.put(Attributes.SOCKET_PATH, socket);
         attributes.put(Attributes.PORTS, ports).put(Attributes.ENABLE_TAG_OVERRIDE, body.flag("EnableTagOverride"));
         attributes.getMap().values().removeAll(List.of("", false, new JsonArray(), new JsonObject()));
         return attributes;
@@ -210,7 +188,7 @@ public final class ServiceBody {
                 throw new InvalidServiceException(
                         "Request decode failed: TaggedAddresses." + tag + " has to be an object with Address and Port");
             }
-            JsonBody address = body.part(object);
+            JsonBody address = new JsonBody(object);
             addresses.put(tag, JsonObject.of("Address", address.text("Address"), "Port", address.number("Port")));
             address.refuseUnread();
         }

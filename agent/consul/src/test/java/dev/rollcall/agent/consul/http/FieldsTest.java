@@ -9,6 +9,7 @@ import dev.rollcall.agent.consul.http.ConsulFixture.Response;
 import dev.rollcall.agent.consul.http.common.JsonBody;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
@@ -21,7 +22,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -96,10 +96,13 @@ class FieldsTest {
             'PeerName':'p'                           | PeerName is not supported
             'Namespace':'team'                       | Namespace is not supported
             'Partition':'p'                          | Partition is not supported
+            'Weights':{'Passing':0,'Warning':1}      | Invalid Weights
+            'Tags':['a'],'tags':['b']                | is repeated
+            'Check':{'TTL':'1s'},'Check':{}          | is repeated
             'Weights':{'Passing':-1}                 | Invalid Weights
             'Weights':{'Passing':1,'Warning':65536}  | Invalid Weights
             'Weights':{'Pasing':2}                   | unknown field "Pasing"
-            'Chek':{'TTL':'1s'}                      | unknown field "Chek"
+            'Chek':{'TTL':'1s'}                      | "Chek": did you mean Check?
             """)
     void serviceFields(String field, String expected) {
         assertEffect("", field, expected);
@@ -186,32 +189,53 @@ class FieldsTest {
                 checks.stream().map(check -> check.id() + "=" + check.name()).toList());
     }
 
-    @Test
-    void checkUpdateToleratesUnknownFields() {
-        put(REGISTER, "{'Name':'update','Check':{'TTL':'1m'}}");
-        String path = "/v1/agent/check/update/service:update";
-        assertEquals(200, put(path, "{'Status':'passing','Output':'a'}").status());
-        assertEquals(200, put(path, "{'Status':'passing','Note':'a'}").status());
-    }
-
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            'Check':{'TTL':'1h'},'Checks':[{PROBE}]                | 2 | 1
-            'Check':{'TTL':'1h'},'Checks':[{PROBE},{PROBE}]        | 3 | 1
-            'Check':{'TTL':'1h'},'Checks':[{'CheckID':'p',PROBE}]  | 2 | 1
-            'Check':{PROBE},'Checks':[{'TTL':'1h'}]                | 1 | 2
-            'Check':{'TTL':'1h'},'Checks':[{'TTL':'1h'}]           | 2 | 2
-            'Checks':[{'TTL':'1h'},{PROBE}]                        | 2 |
+            agent/service/register                  | {'Name':'x','Chek':{'TTL':'1s'}}
+            agent/service/register                  | {'Name':'x','Namespace':'staging'}
+            agent/service/register                  | {'Name':'x','Connect':{'Native':true}}
+            agent/service/register                  | {'Name':'x','Check':{'TTL':'1s','Script':'true'}}
+            agent/service/register                  | {'Name':'x','Check':{'TTL':'1s','FailuresBeforeWarning':2}}
+            agent/service/register?ns=staging       | {'Name':'x'}
+            agent/service/register?dry-run=true     | {'Name':'x'}
+            agent/service/register?note=a           | {'Name':'x'}
+            agent/check/register                    | {'Name':'x','TTL':'1s','ServceID':'kept'}
+            agent/check/update/service:kept         | {'Status':'critical','Note':'a'}
+            agent/check/fail/service:kept?ns=a      | ``
+            agent/service/deregister/kept?ap=a      | ``
+            agent/maintenance?enable=true&service=x | ``
+            catalog/register                        | {'Node':'x','Address':'10.0.0.1','Locality':{'Zone':'a'}}
             """)
-    void reportsWithFormerNumbersReachTheirCheck(String checks, int reported, @Nullable Integer reached) {
-        String probe = "'TCP':'127.0.0.1:" + agent.server.actualPort() + "','Interval':'1h'";
-        put(REGISTER, "{'Name':'old'," + checks.replace("PROBE", probe) + "}");
-        int status = put("/v1/agent/check/warn/service:old:" + reported, "").status();
-        Set<String> warning =
-                agent.get("/v1/agent/checks?filter=Status==warning").object().fieldNames();
-        put("/v1/agent/service/deregister/old", "");
-        assertEquals(reached == null ? 400 : 200, status);
-        assertEquals(reached == null ? Set.of() : Set.of("service:old:" + reached), warning);
+    void aChangeIsObeyedWholeOrRefused(String path, String body) {
+        put(REGISTER, "{'Name':'kept','Check':{'TTL':'1h','Status':'passing'}}");
+
+        assertEquals(400, put("/v1/" + path, body).status());
+
+        assertEquals(404, agent.get("/v1/agent/service/x").status());
+        assertEquals(200, agent.get("/v1/agent/health/service/id/kept").status());
+    }
+
+    @Test
+    void changesTakeTheDefaultOptionsOfClients() {
+        String options = "?dc=dc1&ns=default&partition=&wait=5000ms&stale=1&token=&replace-existing-checks=true";
+        assertEquals(200, put(REGISTER + options, "{'Name':'options'}").status());
+    }
+
+    @Test
+    void theCatalogOfAnotherDatacenterIsNotThisOne() {
+        String node = "{'Node':'there','Address':'10.0.0.1'}";
+        assertEquals(500, put("/v1/catalog/register?dc=west", node).status());
+        assertEquals(500, put("/v1/catalog/deregister?dc=west", node).status());
+        assertEquals("null", agent.get("/v1/catalog/node/there").body().toString());
+    }
+
+    @Test
+    void aStoredTableOfFormerCheckNumbersIsHarmless() {
+        InstanceDetails details = new InstanceDetails("", List.of(), "{\"renumbered\":{\"2\":1}}");
+        agent.put(ConsulFixture.instance("former", "a", Status.PASSING, List.of(), Map.of())
+                .withDetails(details));
+
+        assertEquals(1, agent.get("/v1/health/service/former?passing").array().size());
     }
 
     @Test
@@ -243,12 +267,20 @@ class FieldsTest {
             token=t&cached&merge-central-config | 200
             consistent                          | 200
             stale&max_stale=1s                  | 200
-            max_stale=soon                      | 200
-            stale&consistent                    | 200
-            ns=team                             | 200
-            partition=p                         | 200
+            _=1700000000&ts=1&nocache=1         | 200
+            max_stale=soon                      | 400
+            stale&consistent                    | 400
+            ns=team                             | 400
+            ns=*                                | 400
+            ns=default&ns=team                  | 400
+            namespace=team                      | 400
+            partition=p                         | 400
             peer=p                              | 400
-            sameness-group=g                    | 200
+            sameness-group=g                    | 400
+            datacenter=west                     | 400
+            tags=primary                        | 400
+            pasing                              | 400
+            node_meta=a:b                       | 400
             """)
     void queryParameters(String query, int status) {
         assertEquals(status, agent.get("/v1/health/service/w?" + query).status());

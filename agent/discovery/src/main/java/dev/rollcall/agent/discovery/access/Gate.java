@@ -17,7 +17,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
-import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
@@ -38,7 +37,6 @@ public final class Gate {
     private final Identities identities;
     private final Logins logins;
     private final Refusals refusals;
-    private final ToleratedRequests tolerated = new ToleratedRequests(InstantSource.system());
 
     public Gate(Vertx vertx, AccessPolicy policy, AgentUsers users, Metrics metrics) {
         this.vertx = vertx;
@@ -103,10 +101,6 @@ public final class Gate {
 
     public Refusals refusals() {
         return refusals;
-    }
-
-    public ToleratedRequests tolerated() {
-        return tolerated;
     }
 
     public Caller caller(ApiRequest http) {

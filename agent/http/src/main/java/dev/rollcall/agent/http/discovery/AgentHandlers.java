@@ -46,8 +46,6 @@ record AgentHandlers(
                 .compose(local -> scope.filter(gate.refusals().registrations(), Refusals.Registration::service)
                         .compose(refused -> scope.coversAll().onSuccess(readsAll -> {
                             ListBody<?> body = describe(local, refused);
-                            // The warnings name services.
-                            body.put("warnings", readsAll ? gate.tolerated().toJson() : new JsonArray());
                             JsonObject xds = agent.xds().apply(readsAll);
                             DiscoveryRoutes.jsonHead(context);
                             responses.send(context, (xds == null ? body : body.put("xds", xds)).parts("", ""));

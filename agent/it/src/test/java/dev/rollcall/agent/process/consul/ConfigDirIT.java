@@ -28,7 +28,6 @@ class ConfigDirIT {
               name = "web"
               port = 80
               check { ttl = "1h" }
-              connect { sidecar_service {} }
             }
             """;
 
@@ -58,6 +57,9 @@ class ConfigDirIT {
             assertTrue(refused.body().startsWith(web + ": line 3: "), refused.body());
             assertEquals("80 rack=1 [disk passing, serfHealth passing, service:web passing]", shown(monitor));
 
+            Files.writeString(web, WEB.replace("ttl = \"1h\"", "alias_service = \"db\""));
+            assertTrue(put(monitor, "reload").body().contains("'alias_service' is not supported"));
+
             Files.writeString(web, WEB);
             assertEquals(
                     JsonArray.of("node"), new JsonObject(put(monitor, "reload").body()).getJsonArray("changed"));
@@ -67,9 +69,7 @@ class ConfigDirIT {
             agent.signal("HUP");
             await(monitor, "81 rack=2 [serfHealth passing, service:web passing]");
             assertEquals(0, agent.terminate());
-            assertTrue(
-                    agent.log().contains("'encrypt' is ignored") && agent.log().contains("'sidecar_service'"),
-                    agent::log);
+            assertTrue(agent.log().contains("'encrypt' is ignored"), agent::log);
             assertFalse(agent.log().contains("secret"), agent::log);
         }
     }

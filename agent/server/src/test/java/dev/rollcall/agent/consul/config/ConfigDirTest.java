@@ -147,38 +147,63 @@ class ConfigDirTest {
                 ui_config { enabled = true }
                 leave_on_terminate = true
                 enable_local_script_checks = true
-                servcie { name = "secret" }
+                check_update_interval = "5m"
                 """);
         write("web.hcl", """
                 service {
                   name = "web"
                   token = "secret"
-                  connect { sidecar_service {} }
+                  connect { native = false }
+                  proxy { expose {} }
+                  kind = "typical"
                   namespace = "default"
-                  checks = [
-                    { udp = "secret", interval = "1s" },
-                    { ttl = "1m" }]
+                  check { ttl = "1m", udp = "", shell = "/bin/sh" }
                 }
-                service { kind = "mesh-gateway", name = "gateway" }
-                check { name = "of gateway", service_id = "gateway", ttl = "1m" }
                 """);
         AgentConfig config = load();
-        assertEquals(
-                List.of("web:0[service:web:2]"), services(config.discovery().services()));
+        assertEquals(List.of("web:0[service:web]"), services(config.discovery().services()));
         assertEquals(
                 List.of(
                         "consul.hcl: line 1: 'datacenter' is ignored: use --datacenter",
                         "consul.hcl: line 2: 'encrypt' is ignored: to encrypt the traffic of agents, use --certs-dir",
                         "consul.hcl: line 3: 'acl' is ignored: to restrict access, use 'rollcall auth init' and --agent-user",
-                        "consul.hcl: line 4: 'ui_config', 'leave_on_terminate' are ignored: Rollcall has no such setting",
-                        "consul.hcl: line 7: 'servcie' is ignored: did you mean 'service'?",
-                        "web.hcl: line 3: 'token' is ignored: the agent registers its services as --agent-user",
-                        "web.hcl: line 4: 'connect' with 'sidecar_service' is ignored: there is no service mesh",
-                        "web.hcl: line 7: this check is left out, because 'udp' is not supported, so"
-                                + " that its failures go unnoticed: use http, tcp, grpc, args or ttl",
-                        "web.hcl: line 10: this service is not registered, because of its 'kind': there is no service mesh",
-                        "web.hcl: line 11: this check is left out, like its service"),
+                        "consul.hcl: line 4: 'ui_config', 'leave_on_terminate', 'check_update_interval' are ignored: Rollcall has no such setting"),
                 warnings(config));
+    }
+
+    @Test
+    void aDefinitionIsObeyedWholeOrRefused() throws Exception {
+        for (String type : List.of("alias_service", "alias_node", "h2ping", "udp", "os_service", "script")) {
+            String check = "check { name = \"c\", " + type + " = \"secret\", interval = \"1s\" }";
+            assertRefused("a.hcl", check, "line 1: '" + type + "' is not supported");
+            assertRefused("a.hcl", "service { name = \"a\"\n" + check + " }", "line 2: '" + type + "' is not");
+        }
+        for (String field : List.of(
+                "namespace = \"secret\"",
+                "partition = \"secret\"",
+                "kind = \"mesh-gateway\"",
+                "connect { sidecar_service {} }",
+                "name = \"secret\"")) {
+            assertRefused(
+                    "a.hcl",
+                    "service { name = \"a\"\n" + field + " }",
+                    "line 2: '" + field.split(" ", -1)[0] + "' is ");
+        }
+        assertRefused("a.hcl", "partition = \"secret\"", "line 1: 'partition' is not supported");
+        assertRefused("a.hcl", "servcie { name = \"a\" }", "line 1: unknown key 'servcie': did you mean 'service'?");
+        assertRefused("a.hcl", "chek { name = \"a\" }", "line 1: unknown key 'chek': did you mean 'check'?");
+        assertRefused("a.json", "{\"name\": \"a\"}", "line 1: a definition has to be inside");
+        assertRefused(
+                "a.json",
+                "{\"service\": {\"name\": \"a\"},\n\"service\": {\"name\": \"b\"}}",
+                "line 2: 'service' is repeated");
+    }
+
+    @Test
+    void checksOfTwoServicesMayHaveOneName() throws Exception {
+        String text = "service { name = \"a\" }\ncheck { name = \"up\", service_id = \"a\", ttl = \"1m\" }\n";
+        write("a.hcl", text + text.replace("\"a\"", "\"b\""));
+        assertEquals(List.of("a:0[up]", "b:0[up]"), services(load().discovery().services()));
     }
 
     @Test

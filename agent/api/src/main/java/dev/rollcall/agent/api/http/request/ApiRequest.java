@@ -16,7 +16,6 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -114,10 +113,6 @@ public final class ApiRequest {
     /** Breaks off a response that has begun. */
     public void reset() {
         var unused = context.response().reset();
-    }
-
-    public void onStatus(IntConsumer listener) {
-        context.addHeadersEndHandler(sent -> listener.accept(context.response().getStatusCode()));
     }
 
     /** See {@link ClientConnections#cacheResponse}. */

@@ -1,47 +1,95 @@
 package dev.rollcall.agent.consul.http.common;
 
+import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.base.GoDuration;
-import dev.rollcall.agent.discovery.access.ToleratedRequests;
+import dev.rollcall.agent.consul.Scopes;
 import dev.rollcall.registry.model.SiteDirectory;
+import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Consumer;
 
 /** Parameters that Consul takes on all routes: the scope of a request, and how current its data has to be. */
 public final class CommonParameters {
+    /** Parameters that select a namespace or a partition. Only the default one exists. */
+    private static final List<String> SCOPES = List.of("ns", "namespace", "partition", "ap");
+
+    private static final List<String> SCOPE_HEADERS = List.of("X-Consul-Namespace", "X-Consul-Partition");
+
+    /** Parameters that select another cluster. */
+    private static final List<String> PEERS = List.of("peer", "sameness-group", "sg");
+
+    /** Clients add their default options to every request, also to one for which they mean nothing. */
+    private static final Parameters OF_ALL = Parameters.of(
+                    "dc", "token", "stale", "consistent", "leader", "max_stale", "cached", "index", "wait", "pretty")
+            .and("near", "wan", "relay-factor")
+            .andRepeatable(SCOPES)
+            .andRepeatable(PEERS);
+
+    private static final Parameters OF_READS = OF_ALL.and(
+                    "filter", "passing", "hash", "format", "segment", "merge-central-config")
+            .and("recurse", "keys", "raw", "separator", "seperator")
+            .andRepeatable(List.of("tag", "node-meta"))
+            .refusing(List.of("datacenter", "peer-name"));
+
     private CommonParameters() {}
 
-    /** Warns of parameters without an effect. Refuses a request for another cluster, which would get the data of this one. */
-    public static void check(RoutingContext context, ToleratedRequests tolerated) {
+    /** Refuses a read that would get other data than it has asked for. */
+    public static void checkRead(RoutingContext context) {
+        OF_READS.checkRead(context);
+        checkValues(context);
+    }
+
+    /**
+     * Refuses a change of which a part would have no effect.
+     *
+     * @param ofRoute the parameters that only this route takes
+     */
+    public static void checkChange(RoutingContext context, String... ofRoute) {
+        OF_ALL.and(ofRoute).checkChange(context);
+        checkValues(context);
+    }
+
+    private static void checkValues(RoutingContext context) {
         HttpServerRequest request = context.request();
-        ApiRequest.of(context).attach(tolerated);
+        for (String header : SCOPE_HEADERS) {
+            requireDefault("header", header, request.headers());
+        }
         if (request.query() == null) {
-            context.next();
             return;
         }
-        Consumer<String> warnings = ToleratedRequests.of(ApiRequest.of(context));
-        if (!request.getParam("peer", "").isEmpty()) {
-            throw new RejectedException(
-                    400, "Invalid query parameter: \"peer\": peers are not supported; leave it out");
+        MultiMap given = context.queryParams();
+        for (String name : SCOPES) {
+            requireDefault("query parameter", name, given);
         }
-        for (String name : List.of("ns", "partition", "sameness-group")) {
-            if (!List.of("", "default", "*").contains(request.getParam(name, ""))) {
-                warnings.accept("?" + name + " is not supported: all clients share the same services and keys");
+        for (String name : PEERS) {
+            if (!given.getAll(name).stream().allMatch(String::isEmpty)) {
+                throw invalid(name, "there are no peers and sameness groups: leave it out");
             }
         }
-        if (request.params().contains("stale") && request.params().contains("consistent")) {
-            warnings.accept("?stale contradicts ?consistent, which counts");
+        if (!List.of("", "_all").contains(request.getParam("segment", ""))) {
+            throw invalid("segment", "there are no network segments: leave it out");
+        }
+        if (given.contains("stale") && given.contains("consistent")) {
+            throw new RejectedException(400, "Cannot specify ?stale with ?consistent: remove one of them");
         }
         String maxStale = request.getParam("max_stale", "");
         if (!maxStale.isEmpty() && GoDuration.parse(maxStale) == null) {
-            warnings.accept("?max_stale is invalid: use a number with a unit, for example 10s");
+            throw invalid("max_stale", "use a number with a unit, for example 10s");
         }
-        context.next();
+    }
+
+    private static void requireDefault(String kind, String name, MultiMap given) {
+        if (given.contains(name) && !given.getAll(name).stream().allMatch(Scopes::isDefault)) {
+            throw new RejectedException(400, "Invalid " + kind + ": \"" + name + "\": " + Scopes.ADVICE);
+        }
+    }
+
+    private static RejectedException invalid(String name, String advice) {
+        return new RejectedException(400, "Invalid query parameter: \"" + name + "\": " + advice);
     }
 
     /** Returns the site that the parameter {@code dc} names; empty for none. */

@@ -1,9 +1,10 @@
 package dev.rollcall.agent.consul.http.common;
 
+import com.fasterxml.jackson.core.JsonParser;
 import dev.rollcall.agent.api.http.body.BodyReader;
-import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.base.GoDuration;
-import dev.rollcall.agent.discovery.access.ToleratedRequests;
+import dev.rollcall.agent.base.Spelling;
+import dev.rollcall.agent.consul.Scopes;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.JsonSize;
@@ -14,18 +15,18 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.json.jackson.JacksonCodec;
 import io.vertx.ext.web.RoutingContext;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.Supplier;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,26 +34,31 @@ import org.jspecify.annotations.Nullable;
  * A JSON object of a request. As in Consul, {@code EnableTagOverride}, {@code enable_tag_override} and {@code
  * enabletagoverride} name the same field, and null is the same as a missing field. It remembers which fields were read, so that
  * {@link #refuseUnread} finds those that would have no effect.
- *
- * <p>A {@linkplain #tolerant tolerant} body reports what the methods {@code refuse} find as warnings, and they return.
  */
 public final class JsonBody extends JsonReader {
     private static final String BODY = JsonBody.class.getName();
-    private static final int MAX_UNKNOWN = 8;
 
     private final Map<String, Object> fields = new HashMap<>();
     /** Names as given, by normalized name. */
     private final Map<String, String> unread = new LinkedHashMap<>();
 
-    /** Null unless this body is tolerant. */
-    private @Nullable Consumer<String> warnings;
+    /** The names that were asked for, to tell which one a client has misspelt. */
+    private final Set<String> known = new LinkedHashSet<>();
+
+    /** A field with two spellings and two values; null if there is none. */
+    private @Nullable String repeated;
 
     public JsonBody(JsonObject json) {
         super(json);
         json.forEach(field -> {
             if (field.getValue() != null) {
                 String name = normalized(field.getKey());
-                fields.put(name, field.getValue());
+                Object other = fields.get(name);
+                if (isZero(other)) {
+                    fields.put(name, field.getValue());
+                } else if (!isZero(field.getValue()) && !field.getValue().equals(other)) {
+                    repeated = field.getKey();
+                }
                 unread.put(name, field.getKey());
             }
         });
@@ -73,52 +79,11 @@ public final class JsonBody extends JsonReader {
         return parse(context.<Buffer>remove(BODY));
     }
 
-    /**
-     * Like {@link #of}, for routes on which a release has ignored unknown and unsupported fields.
-     *
-     * @param subject names the service or check in warnings
-     */
-    public static JsonBody tolerant(RoutingContext context, Function<JsonBody, String> subject) {
-        JsonBody body = of(context);
-        String prefix = shortened(subject.apply(body)) + ": ";
-        body.warnings = text -> ToleratedRequests.of(ApiRequest.of(context))
-                .accept(prefix + text.replace("Request decode failed: ", ""));
-        return body;
-    }
-
-    /** Returns an object inside this body, which is as tolerant as this one. */
-    public JsonBody part(JsonObject json) {
-        JsonBody part = new JsonBody(json);
-        part.warnings = warnings;
-        return part;
-    }
-
-    /** Refuses a fault that the caller can also ignore. */
-    public void refuseFault(String problem) {
-        if (warnings == null) {
-            throw new InvalidServiceException(problem);
-        }
-        warnings.accept(problem);
-    }
-
-    /** Reads a value that a release has not read. If it is invalid, a tolerant body returns {@code absent}. */
-    public <T> T optional(Supplier<T> value, T absent) {
-        try {
-            return value.get();
-        } catch (InvalidServiceException invalid) {
-            refuseFault(String.valueOf(invalid.getMessage()));
-            return absent;
-        }
-    }
-
     /** @throws InvalidServiceException if the body is not a JSON object */
     public static JsonBody parse(Buffer bytes) {
         String text = bytes.toString();
         JsonSize.require("the body", text);
-        JsonObject json;
-        try {
-            json = new JsonObject(bytes);
-        } catch (DecodeException malformed) {
+        if (!(decode(text) instanceof JsonObject json)) {
             throw new InvalidServiceException("Request decode failed: the body is not a JSON object");
         }
         boolean plainAscii = !text.contains("\\u")
@@ -132,6 +97,23 @@ public final class JsonBody extends JsonReader {
         return new JsonBody(json);
     }
 
+    /**
+     * Decodes any JSON value.
+     *
+     * @throws InvalidServiceException if the text is not JSON, or has a field twice, of which one would be lost
+     */
+    public static @Nullable Object decode(String text) {
+        try {
+            JsonParser parser = JacksonCodec.createParser(text).enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
+            return JacksonCodec.fromParser(parser, Object.class);
+        } catch (DecodeException malformed) {
+            throw new InvalidServiceException("Request decode failed: "
+                    + (String.valueOf(malformed.getMessage()).startsWith("Duplicate field")
+                            ? "a field is repeated: give it once, or use a list such as Checks"
+                            : "the body is not a JSON object or list"));
+        }
+    }
+
     public static String normalized(String name) {
         return name.replace("_", "").toLowerCase(Locale.ROOT);
     }
@@ -140,6 +122,7 @@ public final class JsonBody extends JsonReader {
     protected @Nullable Object read(String name) {
         String key = normalized(name);
         unread.remove(key);
+        known.add(name);
         return fields.get(key);
     }
 
@@ -188,27 +171,33 @@ public final class JsonBody extends JsonReader {
     public void refuse(String advice, String... names) {
         for (String name : names) {
             if (isSet(name)) {
-                refuseFault(name + " is not supported: " + advice);
+                throw new InvalidServiceException(name + " is not supported: " + advice);
             }
         }
     }
 
     /** Refuses any namespace and partition but the default. */
     public void refuseScopes() {
-        for (String name : List.of("Namespace", "Partition")) {
-            if (!"default".equals(read(name))) {
-                refuse("use default, or leave it out", name);
+        for (String name : Scopes.FIELDS) {
+            if (!Scopes.isDefault(read(name))) {
+                refuse(Scopes.ADVICE, name);
             }
         }
     }
 
     /** Refuses fields that are set and were not read, as Consul refuses unknown ones. */
     public void refuseUnread() {
-        unread.entrySet().stream()
-                .filter(field -> !isZero(fields.get(field.getKey())))
-                .limit(MAX_UNKNOWN)
-                .forEach(field -> refuseFault(
-                        "Request decode failed: unknown field " + Json.encode(shortened(field.getValue()))));
+        if (repeated != null) {
+            throw new InvalidServiceException("Request decode failed: the field " + Json.encode(shortened(repeated))
+                    + " is repeated: give it once");
+        }
+        unread.forEach((key, name) -> {
+            if (!isZero(fields.get(key))) {
+                String meant = Spelling.variantOf(name, known);
+                throw new InvalidServiceException("Request decode failed: unknown field " + Json.encode(shortened(name))
+                        + (meant == null ? ": remove it" : ": did you mean " + meant + "?"));
+            }
+        });
     }
 
     /** Returns the bits of a number from 0 to 2^64-1. */
@@ -241,12 +230,12 @@ public final class JsonBody extends JsonReader {
     /** Returns the field {@code Check}, if it is set, and then those of {@code Checks}. */
     public List<JsonBody> checks() {
         List<JsonBody> list = objects("Checks");
-        Stream<JsonBody> single = Stream.of(part(object("Check"))).filter(JsonBody::isSet);
+        Stream<JsonBody> single = Stream.of(new JsonBody(object("Check"))).filter(JsonBody::isSet);
         return Stream.concat(single, list.stream()).toList();
     }
 
     public List<JsonBody> objects(String name) {
-        return objects(name, this::part);
+        return objects(name, JsonBody::new);
     }
 
     /** Go decodes null in a list or a map as the empty string. */

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.consul.http.kv;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.PartStream;
 import dev.rollcall.agent.api.http.body.BodyMemory;
 import dev.rollcall.agent.api.http.body.BodyReader;
@@ -126,9 +127,10 @@ record KeyHandlers(KeyOperations keys, Sessions sessions, QueryRunner queries, B
 
     void delete(RoutingContext context) {
         ByteString key = RequestPath.after(PATH, context);
-        refuseConflicts(context, "recurse", "cas");
         MultiMap parameters = context.request().params();
-        if (parameters.contains("recurse")) {
+        // Consul deletes the prefix also for recurse=false.
+        if (Parameters.flag(context, "recurse")) {
+            refuseConflicts(context, "recurse", "cas");
             ConsulResponse.result(context, keys.deleteAll(key).map(true));
         } else if (parameters.contains("cas")) {
             ConsulResponse.result(context, keys.deleteIfUnchanged(requireKey(key), number(context, "cas")));

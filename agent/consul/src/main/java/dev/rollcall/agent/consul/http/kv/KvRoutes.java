@@ -162,8 +162,16 @@ public final class KvRoutes {
     /** Mounts all routes. */
     public void mountOn(Router router) {
         mount(router, "/v1/kv/*", HttpMethod.GET, (to, context) -> to.keys().get(context));
-        mount(router, "/v1/kv/*", HttpMethod.PUT, (to, context) -> to.keys().put(context));
-        mount(router, "/v1/kv/*", HttpMethod.DELETE, (to, context) -> to.keys().delete(context));
+        mount(
+                router,
+                "/v1/kv/*",
+                HttpMethod.PUT,
+                (to, context) -> to.keys().put(context),
+                "flags",
+                "cas",
+                "acquire",
+                "release");
+        mount(router, "/v1/kv/*", HttpMethod.DELETE, (to, context) -> to.keys().delete(context), "recurse", "cas");
         refuseOtherMethods(router, "/v1/kv/*", "GET,PUT,DELETE");
         mount(router, TXN, HttpMethod.PUT, (to, context) -> to.transactions().handle(context))
                 .handler(TxnHandler::resume);
@@ -183,7 +191,13 @@ public final class KvRoutes {
         refuseOtherMethods(router, path, method.name());
     }
 
-    private Route mount(Router router, String path, HttpMethod method, BiConsumer<Handlers, RoutingContext> handler) {
+    /** @param parameters those that only this change takes */
+    private Route mount(
+            Router router,
+            String path,
+            HttpMethod method,
+            BiConsumer<Handlers, RoutingContext> handler,
+            String... parameters) {
         Route route = router.route(method, path).failureHandler(context -> {
             gate.storeRefusals().noteFailure(ApiRequest.of(context), context.failure());
             ConsulErrors.send(context, MAX_VALUE_BYTES);
@@ -205,11 +219,15 @@ public final class KvRoutes {
                 }
             });
         }
-        return route.handler(context -> CommonParameters.check(context, gate.tolerated()))
-                .handler(context -> {
-                    CommonParameters.requireDatacenter(context, table.directory());
-                    handler.accept(handlers(context), context);
-                });
+        return route.handler(context -> {
+            if (read) {
+                CommonParameters.checkRead(context);
+            } else {
+                CommonParameters.checkChange(context, parameters);
+            }
+            CommonParameters.requireDatacenter(context, table.directory());
+            handler.accept(handlers(context), context);
+        });
     }
 
     private static void refuseOtherMethods(Router router, String path, String allowed) {

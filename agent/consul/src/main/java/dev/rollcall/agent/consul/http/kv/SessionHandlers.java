@@ -3,13 +3,11 @@ package dev.rollcall.agent.consul.http.kv;
 import dev.rollcall.agent.api.http.body.BodyMemory;
 import dev.rollcall.agent.api.http.body.BodyReader;
 import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.consul.Session;
 import dev.rollcall.agent.consul.Sessions;
 import dev.rollcall.agent.consul.StoreKeys;
 import dev.rollcall.agent.consul.http.common.ConsulResponse;
-import dev.rollcall.agent.discovery.access.ToleratedRequests;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonSize;
 import io.vertx.core.Future;
@@ -26,8 +24,7 @@ record SessionHandlers(Sessions sessions, QueryRunner queries, BodyMemory memory
     private static final String PATH = "/v1/session/";
 
     void create(RoutingContext context) {
-        Future<String> created = bodies.read(
-                context, body -> sessions.create(parse(body), ToleratedRequests.of(ApiRequest.of(context))));
+        Future<String> created = bodies.read(context, body -> sessions.create(parse(body)));
         ConsulResponse.result(context, created.map(id -> JsonObject.of("ID", id)));
     }
 

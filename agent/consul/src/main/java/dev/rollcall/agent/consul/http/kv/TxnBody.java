@@ -7,8 +7,6 @@ import dev.rollcall.agent.consul.http.common.JsonBody;
 import dev.rollcall.agent.consul.txn.Operation;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonSize;
-import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
@@ -46,16 +44,12 @@ final class TxnBody {
 
     private static JsonArray list(String text) {
         JsonSize.require("the body", text);
-        try {
-            Object json = Json.decodeValue(text.startsWith("\uFEFF") ? text.substring(1) : text);
-            // Consul's Go client sends a list without elements as null.
-            if (json != null && !(json instanceof JsonArray)) {
-                throw malformed("use a list of operations, such as [{\"KV\":{\"Verb\":\"get\",\"Key\":\"a\"}}]");
-            }
-            return json == null ? new JsonArray() : (JsonArray) json;
-        } catch (DecodeException notJson) {
-            throw malformed("it is not valid JSON");
+        Object json = JsonBody.decode(text.startsWith("\uFEFF") ? text.substring(1) : text);
+        // Consul's Go client sends a list without elements as null.
+        if (json != null && !(json instanceof JsonArray)) {
+            throw malformed("use a list of operations, such as [{\"KV\":{\"Verb\":\"get\",\"Key\":\"a\"}}]");
         }
+        return json == null ? new JsonArray() : (JsonArray) json;
     }
 
     private static Operation operation(JsonBody element) {

@@ -230,10 +230,32 @@ class KvRoutesTest {
         assertEquals(500, agent.get("/v1/kv/a?dc=other").status());
         assertEquals(404, agent.get("/v1/kv/a?dc=dc1&ns=default&partition=").status());
         assertEquals(400, agent.put("/v1/kv/a?peer=other", "").status());
-        assertEquals(404, agent.get("/v1/kv/a?ns=team&stale&consistent").status());
         Response method = Await.value(agent.send(HttpMethod.POST, "/v1/kv/a", Map.of(), Buffer.buffer()));
         assertEquals(405, method.status());
         assertEquals("OPTIONS,GET,PUT,DELETE", method.headers().get("Allow"));
+    }
+
+    @Test
+    void aRequestForOtherKeysChangesNone() {
+        agent.put("/v1/kv/app/db", "production");
+
+        for (String query : List.of("ns=staging", "partition=staging", "sameness-group=staging", "recursee")) {
+            assertEquals(400, agent.put("/v1/kv/app/db?" + query, "staging").status(), query);
+            assertEquals(400, agent.delete("/v1/kv/app?recurse&" + query).status(), query);
+            assertEquals(400, agent.get("/v1/kv/app/db?" + query).status(), query);
+            assertEquals(400, agent.put("/v1/txn?" + query, "[]").status(), query);
+            assertEquals(400, agent.put("/v1/session/create?" + query, "").status(), query);
+        }
+        for (String header : List.of("X-Consul-Namespace", "X-Consul-Partition")) {
+            for (HttpMethod method : List.of(HttpMethod.GET, HttpMethod.PUT, HttpMethod.DELETE)) {
+                var response = agent.send(method, "/v1/kv/app/db", Map.of(header, "staging"), Buffer.buffer());
+                assertEquals(400, Await.value(response).status(), header);
+            }
+        }
+        assertEquals(400, agent.delete("/v1/kv/app/db?acquire=a").status());
+        assertEquals(200, agent.delete("/v1/kv/app?recurse=false").status());
+
+        assertEquals("production", agent.get("/v1/kv/app/db?raw").text());
     }
 
     @ParameterizedTest

@@ -339,6 +339,29 @@ class SessionsTest {
         assertEquals("false", acquire(agent.session(TTL), "2"));
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{'TLL':'10s'}",
+                "{'Behaviour':'delete'}",
+                "{'lock_delay':'1s'}",
+                "{'Namespace':'staging'}",
+                "{'ServiceChecks':[{'Name':'service:t'}]}",
+                "{'ServiceChecks':[{'ID':'service:t','Namespace':'staging'}]}"
+            })
+    void refusesASessionThatWouldNotBeWhatItsClientMeans(String definition) {
+        check("n1", Status.PASSING);
+        assertEquals(
+                400,
+                agent.put("/v1/session/create", definition.replace('\'', '"')).status());
+    }
+
+    @Test
+    void acceptsASessionThatAClientHasRead() {
+        agent.session("{'ID':'a','Namespace':'default','Partition':'','CreateIndex':1,'ModifyIndex':1,'Comment':'a'}"
+                .replace('\'', '"'));
+    }
+
     @Test
     void aSessionEndsWhenItsCheckIsDeregistered() {
         check("n2", Status.PASSING);
