@@ -14,13 +14,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +28,7 @@ public final class CheckConfig {
     private static final int MAX_CA_FILE_MIB = 16;
     private static final String EXEC = "exec:";
     private static final String TTL = "ttl:";
+    private static final Pattern START_OF_CHECK = Pattern.compile("\\w+://|" + EXEC + "|" + TTL);
     private static final Pattern URL_WITH_PATH = Pattern.compile("(?i)https?://[^/?#]+[/?#].*");
 
     private static final List<String> TYPES = List.of("http", "tcp", "grpc", "command", "ttl", "target");
@@ -45,9 +44,9 @@ public final class CheckConfig {
     private CheckConfig() {}
 
     /** Parses a URL, {@code exec:PROGRAM ARGS} or {@code ttl:TIME}. */
-    public static CheckAction parse(String text, Consumer<String> warnings) throws ConfigException {
+    public static CheckAction parse(String text) throws ConfigException {
         if (text.startsWith(EXEC)) {
-            return command(text.substring(EXEC.length()), warnings);
+            return command(text.substring(EXEC.length()));
         }
         if (text.startsWith(TTL)) {
             return new CheckAction.Ttl(Values.duration(text.substring(TTL.length())));
@@ -56,8 +55,8 @@ public final class CheckConfig {
     }
 
     /**
-     * Splits the value of a variable into checks. A comma in the path or query of an HTTP URL belongs to that URL, unless a
-     * valid check follows it. The same holds for a comma between the quotes of a command.
+     * Splits the value of a variable into checks. A comma in the path or query of an HTTP URL belongs to that URL, unless
+     * another check begins after it. A comma between the quotes of a command belongs to the command.
      *
      * @param warnings receives a warning if a comma can be meant either way
      */
@@ -74,14 +73,10 @@ public final class CheckConfig {
                     && URL_WITH_PATH.matcher(checks.get(last)).matches()
                     && !Character.isWhitespace(part.charAt(0));
             // The warnings must not contain the URL, which can have a secret.
-            if (last >= 0 && isInQuotes(checks.get(last)) && !isCheck(part.strip())) {
+            if (last >= 0 && isInQuotes(checks.get(last))) {
                 checks.set(last, checks.get(last) + commas + part);
-            } else if (inUrl && !isCheck(part.strip())) {
+            } else if (inUrl && !START_OF_CHECK.matcher(part).lookingAt()) {
                 checks.set(last, checks.get(last) + commas + part.strip());
-                if (part.contains(":")) {
-                    warnings.add(variable + ": the text after a comma is not a valid check, so it is part of the URL of"
-                            + " check " + checks.size() + ": correct it, or write the comma as %2C");
-                }
             } else {
                 if (inUrl && checks.get(last).contains("?")) {
                     warnings.add(variable + ": a comma ends the query of check " + checks.size() + " and starts another"
@@ -98,32 +93,21 @@ public final class CheckConfig {
         return start.startsWith(EXEC) && !ShellWords.of(start).complete();
     }
 
-    private static boolean isCheck(String text) {
-        try {
-            parse(text, warning -> {});
-            return true;
-        } catch (ConfigException | InvalidServiceException e) {
-            return false;
-        }
-    }
-
-    /** The warnings must not contain the arguments, which can be secrets. */
-    private static CheckAction.Command command(String line, Consumer<String> warnings) {
+    /** The errors must not contain the arguments, which can be secrets. */
+    private static CheckAction.Command command(String line) {
         ShellWords split = ShellWords.of(line);
         if (!split.complete()) {
-            warnings.accept(
-                    "a quote is not closed, so the command is split at every space: close it, or write \\ before it");
-            return new CheckAction.Command(Arrays.asList(line.strip().split("\\s+", -1)));
+            throw new InvalidServiceException("a quote is not closed: close it, or write \\ before it");
         }
         if (split.needsShell()) {
-            warnings.accept("the command runs without a shell, so |, >, && and $ are plain text: use sh -c 'COMMAND'");
+            throw new InvalidServiceException("a command runs without a shell: for |, >, && and $, use sh -c 'COMMAND',"
+                    + " or put them in single quotes if they are plain text");
         }
         return new CheckAction.Command(split.words());
     }
 
     /** Parses an entry of {@code checks} in the services file. */
-    static CheckDefinition parse(YamlNode.Mapping given, boolean mayReadFiles, Consumer<String> warnings)
-            throws ConfigException {
+    static CheckDefinition parse(YamlNode.Mapping given, boolean mayReadFiles) throws ConfigException {
         YamlNode.Mapping mapping = withTypeOfTarget(given.known(KNOWN));
         if (!mayReadFiles && mapping.entries().containsKey("ca-file")) {
             throw new ConfigException(mapping.place() + ": a request cannot name a 'ca-file': use a services file");
@@ -136,8 +120,7 @@ public final class CheckConfig {
         String type = types.get(0);
         requireSuitable(mapping, type);
         try {
-            CheckDefinition.Builder check = CheckDefinition.of(
-                    action(mapping, type, warning -> warnings.accept(mapping.place() + ": " + warning)));
+            CheckDefinition.Builder check = CheckDefinition.of(action(mapping, type));
             // An empty tag is an error, because the check would decide the status.
             check.tag(given.value("tag", "", text -> text));
             if (mapping.value("heartbeat", false, Values::bool)) {
@@ -182,24 +165,22 @@ public final class CheckConfig {
         }
     }
 
-    private static CheckAction action(YamlNode.Mapping mapping, String type, Consumer<String> warnings)
-            throws ConfigException {
+    private static CheckAction action(YamlNode.Mapping mapping, String type) throws ConfigException {
         YamlNode.Entry entry = Objects.requireNonNull(mapping.entries().get(type));
         return switch (type) {
             case "http" -> http(mapping, entry.text());
             case "command" ->
                 entry.value() instanceof YamlNode.Sequence
                         ? new CheckAction.Command(entry.texts())
-                        : command(entry.text(), warnings);
+                        : command(entry.text());
             case "ttl" ->
                 new CheckAction.Ttl(entry.read(Values::duration), mapping.value("heartbeat", false, Values::bool));
-            default -> connection(mapping, type, entry.text(), warnings);
+            default -> connection(mapping, type, entry.text());
         };
     }
 
     /** Parses a tcp or grpc check, whose target may have a scheme. */
-    private static CheckAction connection(
-            YamlNode.Mapping mapping, String type, String target, Consumer<String> warnings) throws ConfigException {
+    private static CheckAction connection(YamlNode.Mapping mapping, String type, String target) throws ConfigException {
         String tlsScheme = type.equals("tcp") ? "tls://" : "grpcs://";
         boolean tls = mapping.value("tls", TLS.stream().anyMatch(mapping.entries()::containsKey), Values::bool);
         String plainScheme = type + "://";
@@ -208,9 +189,10 @@ public final class CheckConfig {
         if (scheme.isEmpty() || scheme.equalsIgnoreCase(plainScheme)) {
             url = (tls ? tlsScheme : plainScheme) + target.substring(scheme.length());
         } else if (!scheme.equalsIgnoreCase(tlsScheme)) {
-            warnings.accept("the scheme " + scheme + " overrides the key '" + type + "': make them agree");
+            throw new InvalidServiceException(
+                    "the scheme " + scheme + " contradicts the key '" + type + "': make them agree");
         } else if (!tls && mapping.entries().containsKey("tls")) {
-            warnings.accept("'tls: false' is ignored because of " + scheme + ": remove one of them");
+            throw new InvalidServiceException("'tls: false' contradicts " + scheme + ": remove one of them");
         }
         CheckTls options = tls(mapping);
         CheckAction action = CheckAction.parse(url);

@@ -165,7 +165,7 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
                     service.withoutPortCheck();
                 }
                 for (YamlNode check : checks) {
-                    service.check(CheckConfig.parse(check.asMapping("a check"), mayReadFiles, warnings));
+                    service.check(CheckConfig.parse(check.asMapping("a check"), mayReadFiles));
                 }
             }
             default -> throw entry.unknown(SERVICE_KEYS);

@@ -26,6 +26,8 @@ public record ServiceFiles(long maxCharacters, boolean consulFormat) {
     private static final Pattern LEFTOVER =
             Pattern.compile("(?is)[.#].*|.*~|.*\\.(bak|old|orig|save|swp|tmp|disabled|rpm\\w+|dpkg-\\w+|ucf-\\w+)");
 
+    private static final Pattern SERVICES_KEY = Pattern.compile("(?m)^services *:|\"services\" *:");
+
     /** Kubernetes updates a ConfigMap by replacing this link. It adds and removes the links of the files later. */
     private static final String CONFIG_MAP_DATA = "..data";
 
@@ -105,6 +107,10 @@ public record ServiceFiles(long maxCharacters, boolean consulFormat) {
                     ? READ_OF_CONSUL.matcher(name).matches()
                     : !leftover && READ.matcher(name).matches();
             if (!read || Files.isDirectory(file)) {
+                if (!leftover && !consulFormat && listsServices(file)) {
+                    throw new IOException(shown + " lists services, but is not read: let its name end with .yaml, or"
+                            + " with .disabled");
+                }
                 if (!leftover) {
                     warnings.add(shown + " is ignored: only files that end with "
                             + (consulFormat ? ".hcl" : ".yaml, .yml") + " or .json are read");
@@ -120,6 +126,14 @@ public record ServiceFiles(long maxCharacters, boolean consulFormat) {
             texts.put(shown, text);
         }
         return texts;
+    }
+
+    private static boolean listsServices(Path file) {
+        try {
+            return Files.isRegularFile(file) && SERVICES_KEY.matcher(text(file)).find();
+        } catch (IOException noText) {
+            return false;
+        }
     }
 
     private void requireSize(Path path, long characters) throws IOException {

@@ -169,8 +169,7 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
                     Map.Entry<String, String> check =
                             flag.equals(ofTags) ? CheckTags.ofFlag(text) : Map.entry("", text);
                     tags.add(check.getKey());
-                    actions.add(CheckConfig.parse(
-                            check.getValue(), warning -> warnings.add(flag.origin() + ": " + warning)));
+                    actions.add(CheckConfig.parse(check.getValue()));
                 } catch (InvalidServiceException | ConfigException e) {
                     throw flag.wrong(String.valueOf(e.getMessage()));
                 }

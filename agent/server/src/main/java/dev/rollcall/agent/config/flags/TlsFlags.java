@@ -231,7 +231,7 @@ final class TlsFlags {
         }
         String ca = file(port.ca());
         if (ca == null) {
-            // The system's authorities sign a certificate for anyone who has a domain.
+            // The system's authorities sign a certificate for any owner of a domain.
             requireUnset(port.restrictions(), "needs the authority that signs the certificates: add " + port.ca());
         }
         Verification verification =

@@ -68,11 +68,11 @@ final class FlagsPage {
 
                 The variables of service flags are `ROLLCALL_APP_*`, because Kubernetes sets `ROLLCALL_SERVICE_PORT`.
 
-                In `ROLLCALL_APP_CHECK`, a comma in the path or query of an HTTP URL belongs to the URL, unless a space or a valid
+                In `ROLLCALL_APP_CHECK`, a comma in the path or query of an HTTP URL belongs to the URL, unless a space or another
                 check follows it: `http://127.0.0.1:8080/health?include=db,cache` is one check.
 
-                A command in `exec:` is split into words with the quotes and backslashes of a shell, but runs without one. Pipes and
-                variables need `exec:sh -c 'COMMAND'`.
+                A command in `exec:` is split into words with the quotes and backslashes of a shell, but runs without one. A pipe or a
+                variable is an error unless it is in single quotes, as in `exec:sh -c 'COMMAND'`.
 
                 ## Files
 

@@ -90,6 +90,7 @@ class ObeyOrRefuseTest {
                 "SERVICE --service-port 81|A=b|NAME=PORT",
                 "SERVICE --service-meta k=1 --service-meta k=2|A=b|the key k is repeated",
                 "SERVICE --check ttl:30s --check-fall 5|A=b|does not apply to a ttl check",
+                "SERVICE|ROLLCALL_APP_CHECK=http://a/h,tpc://b:1|is not valid",
                 "--join a:1 --join b|A=b|is not of the form host:port",
                 "--dns-listen x --dns-listen 127.0.0.1:1|A=b|is not of the form address:port"
             })
@@ -142,8 +143,7 @@ class ObeyOrRefuseTest {
                 "http://a/h?i=db,cache,tcp://b:1|http://a/h?i=db,cache b:1|1",
                 "http://a/h?i=db,cache, tcp://b:1|http://a/h?i=db,cache b:1|0",
                 "http://a/h?next=x,http://b/h|http://a/h?next=x http://b/h|1",
-                "http://a/h?at=db:1,cache:2|http://a/h?at=db:1,cache:2|1",
-                "http://a/h,tcp://b|http://a/h,tcp://b|1",
+                "http://a/h?at=db:1,cache:2|http://a/h?at=db:1,cache:2|0",
                 ",http://a/h,tcp://b:1,,exec:true,|http://a/h b:1 true|0"
             })
     void splitsChecksOfVariable(String value, String targets, int warnings) throws ConfigException {
@@ -165,6 +165,14 @@ class ObeyOrRefuseTest {
         AgentConfig config = load(SERVICE + " --check tcp://a:1 --check tcp://b:1 --check tcp://c:1");
         assertEquals(List.of("a:1", "b:1", "c:1"), targets(config));
         assertEquals(List.of(), config.log().warnings());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{tcp: 'http://a:1/'}", "{tcp: 'tls://a:1', tls: false}"})
+    void refusesCheckThatContradictsItself(String check) throws IOException {
+        Path file = write("services: [{name: a, port: 1, checks: [" + check + "]}]");
+        String error = refused("--services-file=" + file, Map.of());
+        assertTrue(error.contains("contradicts"), error);
     }
 
     @Test

@@ -189,21 +189,19 @@ class SavedFilesTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "tcp: 'tcp://a:1', tls: true|tls://a:1|0",
-                "tcp: 'TCP://a:1', tls: yes|tls://a:1|0",
-                "grpc: 'grpc://a:1/s', tls: on|grpcs://a:1/s|0",
-                "tcp: 'tcp://a:1', tls-verify: true|tls://a:1|0",
-                "tcp: 'tcp://a:1', tls: no|tcp://a:1|0",
-                "tcp: 'tls://a:1'|tls://a:1|0",
-                "tcp: 'tls://a:1', tls: false|tls://a:1|1",
-                "tcp: 'grpc://a:1'|grpc://a:1|1",
+                "tcp: 'tcp://a:1', tls: true|tls://a:1",
+                "tcp: 'TCP://a:1', tls: yes|tls://a:1",
+                "grpc: 'grpc://a:1/s', tls: on|grpcs://a:1/s",
+                "tcp: 'tcp://a:1', tls-verify: true|tls://a:1",
+                "tcp: 'tcp://a:1', tls: no|tcp://a:1",
+                "tcp: 'tls://a:1'|tls://a:1",
             })
-    void tlsAppliesToTargetsWithAScheme(String check, String url, int warnings) throws Exception {
+    void tlsAppliesToTargetsWithAScheme(String check, String url) throws Exception {
         AgentConfig config =
                 load("--services-file", ("services: [{name: a, port: 1, checks: [{" + check + "}]}]").getBytes(UTF_8));
         assertEquals(
                 List.of(CheckDefinition.of(CheckAction.parse(url)).build()),
                 config.discovery().services().get(0).checks());
-        assertEquals(warnings, config.log().warnings().size());
+        assertEquals(List.of(), config.log().warnings());
     }
 }

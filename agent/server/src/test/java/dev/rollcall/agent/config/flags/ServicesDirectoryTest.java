@@ -32,15 +32,24 @@ class ServicesDirectoryTest {
         write("b.yml", "b");
         write("a.YAML", "a");
         Files.writeString(dir.resolve("c.json"), "{\"services\": [{\"name\": \"c\", \"port\": 1}]}");
-        for (String name :
-                List.of("b.yml~", ".b.yml.swp", "#b.yml#", "b.yml.bak", "b.yml.dpkg-old", ".a.yaml", "d.conf")) {
+        for (String name : List.of("b.yml~", ".b.yml.swp", "#b.yml#", "b.yml.bak", "b.yml.dpkg-old", ".a.yaml")) {
             write(name, "b");
         }
+        Files.writeString(dir.resolve("d.conf"), "listen 80");
         Files.createSymbolicLink(dir.resolve(".#b.yml"), Path.of("user@host.123"));
 
         assertEquals(List.of("flag", "a", "b", "c"), names(source));
         assertEquals(
                 List.of(dir + "/d.conf is ignored: only files that end with .yaml, .yml or .json are read"), warnings);
+    }
+
+    @Test
+    void refusesServicesInAFileThatIsNotRead() throws Exception {
+        ServiceSource source = source(dir);
+        write("web.yaml.txt", "web");
+        String error = assertThrows(ConfigException.class, () -> names(source)).line();
+        assertTrue(error.contains("let its name end with .yaml"), error);
+        assertThrows(ConfigException.class, () -> source(dir));
     }
 
     @Test

@@ -206,6 +206,14 @@ class TypedFlagsTest {
         assertEquals(List.of("1", "2"), ((CheckAction.Http) action).headers().get("a"));
     }
 
+    /** Without a shell, {@code echo PING | nc db 1} would always pass. */
+    @ParameterizedTest
+    @ValueSource(strings = {"echo PING | nc db 1", "a 2>&1", "a \"$HOME\"", "echo it's here"})
+    void refusesCommandThatWouldNotRunAsWritten(String command) {
+        String error = refused("--service a --service-port 1", Map.of("ROLLCALL_APP_CHECK", "exec:" + command));
+        assertTrue(error.contains("sh -c") || error.contains("close it"), error);
+    }
+
     @ParameterizedTest
     @CsvSource({"true, false", "True, FALSE", "yes, no", "Y, n", "on, off", "1, 0", "t, f"})
     void booleansInAnySpelling(String yes, String no) throws ConfigException {
@@ -235,22 +243,17 @@ class TypedFlagsTest {
             delimiter = ';',
             quoteCharacter = '`',
             value = {
-                "sh -c 'exit 0';sh~-c~exit 0;",
-                "a  \"b 'c'\"d '' e\\ f;a~b 'c'd~~e f;",
-                "a \"\\\"\\$\\n\" '\\';a~\"$\\n~\\;",
-                "sh -c 'a | b, c';sh~-c~a | b, c;",
-                "curl http://a/?b&c=>d;curl~http://a/?b&c=>d;",
-                "a | b;a~|~b;without a shell",
-                "a 2>&1;a~2>&1;without a shell",
-                "a \"$HOME\";a~$HOME;without a shell",
-                "echo it's here;echo~it's~here;quote is not closed",
+                "sh -c 'exit 0';sh~-c~exit 0",
+                "a  \"b 'c'\"d '' e\\ f;a~b 'c'd~~e f",
+                "a \"\\\"\\$\\n\" '\\';a~\"$\\n~\\",
+                "sh -c 'a | b, c';sh~-c~a | b, c",
+                "curl http://a/?b&c=>d;curl~http://a/?b&c=>d",
+                "a '|' '$b';a~|~$b",
             })
-    void commandsAreSplitAsInAShell(String command, String words, @Nullable String warning) throws ConfigException {
+    void commandsAreSplitAsInAShell(String command, String words) throws ConfigException {
         AgentConfig config = load("--service a --service-port 1", Map.of("ROLLCALL_APP_CHECK", "exec:" + command));
         assertEquals(
                 new CheckAction.Command(List.of(words.split("~", -1))),
                 config.discovery().services().get(0).checks().get(0).action());
-        String warnings = config.log().warnings().toString();
-        assertTrue(warnings.contains(warning == null ? "[]" : warning), warnings);
     }
 }
