@@ -14,7 +14,6 @@ import dev.rollcall.common.platform.Platform;
 import dev.rollcall.common.text.PlainText;
 import dev.rollcall.common.text.TextFile;
 import dev.rollcall.registry.model.InvalidServiceException;
-import java.io.File;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -144,7 +143,7 @@ public final class Commands implements CommandRunner {
             PrintWriter lines,
             PrintStream err) {
         PrintWriter errors = new BinaryPrintWriter(err, true, false);
-        Map<String, String> variables = TextFile.variables(environment);
+        Map<String, String> variables = CredentialOptions.applicable(TextFile.variables(environment), args);
         CommandLine commands = new CommandLine(new Commands(variables));
         String first = args.get(0);
         addCommands(commands, first, others);
@@ -168,6 +167,7 @@ public final class Commands implements CommandRunner {
                 .setInterpolateVariables(false)
                 .setExecutionStrategy(parsed -> {
                     refuseFileAsService(parsed);
+                    CredentialOptions.refuseUnused(parsed);
                     warnOfLists(parsed, errors);
                     commands.setInterpolateVariables(true);
                     return new CommandLine.RunLast().execute(parsed);
@@ -175,10 +175,6 @@ public final class Commands implements CommandRunner {
                 .setUsageHelpAutoWidth(true)
                 .setDefaultValueProvider(arg -> defaultValue(arg, variables))
                 .setParameterExceptionHandler((wrong, given) -> {
-                    if (!commands.isExpandAtFiles() && needsArgumentFile(wrong, args)) {
-                        errors.println("rollcall: @FILE is deprecated: give its arguments directly");
-                        return commands.setExpandAtFiles(true).execute(given);
-                    }
                     if (first.equals("snapshot")) {
                         CommandTree.addOthers(commands, others.get());
                     }
@@ -236,23 +232,16 @@ public final class Commands implements CommandRunner {
         }
     }
 
-    /** No name of a service begins with {@code @}, so such an argument can only be a file. */
+    /** No name of a service begins with {@code @}, so such an argument is meant as a file of arguments. */
     private static void refuseFileAsService(CommandLine.ParseResult parsed) {
         for (CommandLine command : parsed.asCommandLineList()) {
             for (var parameter : command.getParseResult().matchedPositionals()) {
                 List<String> given = parameter.originalStringValues();
                 if (parameter.paramLabel().equals("SERVICE") && given.get(0).startsWith("@")) {
-                    throw new CommandLine.UnmatchedArgumentException(command, given);
+                    throw new CommandLine.ParameterException(command, "@FILE is not read: give its arguments directly");
                 }
             }
         }
-    }
-
-    /** Releases before 0.2.0 replace {@code @FILE} by its content. That still applies where the literal text does not parse. */
-    private static boolean needsArgumentFile(CommandLine.ParameterException wrong, List<String> args) {
-        return (wrong instanceof CommandLine.UnmatchedArgumentException
-                        || wrong instanceof CommandLine.MissingParameterException)
-                && args.stream().anyMatch(arg -> arg.startsWith("@") && new File(arg.substring(1)).isFile());
     }
 
     private static int written(int exit, PrintWriter lines, PrintWriter errors) {

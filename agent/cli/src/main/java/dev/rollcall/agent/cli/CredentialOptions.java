@@ -2,8 +2,17 @@ package dev.rollcall.agent.cli;
 
 import java.io.Console;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 
 /** The user of a command, unless its certificate names it. */
 final class CredentialOptions {
@@ -29,7 +38,7 @@ final class CredentialOptions {
     @Option(
             names = "--token",
             paramLabel = "TOKEN",
-            description = "a token; with it, --user is not used (default: $ROLLCALL_TOKEN)")
+            description = "a token, in place of --user (default: $ROLLCALL_TOKEN)")
     private @Nullable String token;
 
     /** @param source of the password, for an error */
@@ -37,6 +46,34 @@ final class CredentialOptions {
         @Override
         public String toString() {
             return user;
+        }
+    }
+
+    /** Returns the environment without its token if the arguments name a user, because an option precedes a variable. */
+    static Map<String, String> applicable(Map<String, String> variables, List<String> args) {
+        Map<String, String> rest = new HashMap<>(variables);
+        if (args.stream().takeWhile(arg -> !arg.equals("--")).anyMatch(arg -> arg.matches("(?s)--user(=.*)?"))) {
+            List.of("ROLLCALL_TOKEN", "ETCDCTL_TOKEN").forEach(rest::remove);
+        }
+        return rest;
+    }
+
+    /** Refuses credentials on the command line that others would replace. */
+    static void refuseUnused(ParseResult parsed) {
+        List<CommandLine> levels = parsed.asCommandLineList();
+        CommandLine command = levels.get(levels.size() - 1);
+        OptionSpec user = command.getCommandSpec().findOption("--user");
+        Predicate<String> given =
+                option -> levels.stream().anyMatch(one -> one.getParseResult().hasMatchedOption(option));
+        if (user == null || command.isUsageHelpRequested()) {
+            return;
+        }
+        if (given.test("--token") && Stream.of("--user", "--password", "--password-file").anyMatch(given)) {
+            throw new ParameterException(command, "--token replaces a user and its password: use one of them");
+        }
+        String name = user.getValue();
+        if (given.test("--password") && (name == null || name.contains(":") || given.test("--password-file"))) {
+            throw new ParameterException(command, "--password needs a --user that has no other password");
         }
     }
 

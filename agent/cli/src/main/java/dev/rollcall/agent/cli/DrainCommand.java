@@ -149,13 +149,6 @@ final class DrainCommand extends RemoteCommand implements Runnable {
         try {
             result = agentHttp().send("POST", path, request.encode(), "services", wait ? WAIT_TIMEOUT : TIMEOUT);
         } catch (CommandException e) {
-            if (endsWithAgent && e.httpStatus() == 400) {
-                // The caller is about to stop its service, so a drain that lasts is better than none.
-                report(
-                        "this agent is older than 0.3.0, so the drain may outlast its restart: end it with 'rollcall drain --undo'");
-                drainOwn(false);
-                return;
-            }
             throw e.httpStatus() == 404 && service != null ? notHere(e.line()) : e;
         }
         List<JsonReader> instances = result.children("services");

@@ -72,8 +72,8 @@ final class KvCommand {
 
         @Override
         public void run() {
-            warnIfNegative("--rev", revision);
-            warnIfNegative("--limit", limit);
+            refuseIf(revision < 0, "--rev must not be negative");
+            refuseIf(limit < 0, "--limit must not be negative");
             RangeRequest request = keys().request()
                     .setRevision(revision)
                     .setLimit(limit)
@@ -99,13 +99,6 @@ final class KvCommand {
             }
             if (response.getKvsCount() == 0 && !prefix) {
                 throw new CommandException("key '" + key + "' does not exist");
-            }
-        }
-
-        /** For options that etcd reads as not set if they are negative. */
-        private void warnIfNegative(String option, long value) {
-            if (value < 0) {
-                report(option + " is ignored, because it is negative");
             }
         }
     }
@@ -154,8 +147,13 @@ final class KvCommand {
             description = "Deletes a key, or all keys with a prefix, and prints the number of deleted keys.",
             footer = {"", "Example: rollcall kv del --prefix config/"})
     static final class Del extends RangeCommand implements Runnable {
+        @Option(names = "--force", description = "accepts an empty KEY with --prefix, and deletes all keys")
+        private boolean force;
+
         @Override
         public void run() {
+            // An unset variable of a script must not empty the store.
+            refuseIf(prefix && key.isEmpty() && !force, "an empty prefix selects all keys: add --force to delete them");
             var request = DeleteRangeRequest.newBuilder().setKey(keys().start()).setRangeEnd(keys().end());
             DeleteRangeResponse response = send(EtcdMethod.DELETE_RANGE, request.build(), DeleteRangeResponse.parser());
             JsonObject result = revisionJson(response.getHeader()).put("deleted", response.getDeleted());

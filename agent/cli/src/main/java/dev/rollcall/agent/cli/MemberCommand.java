@@ -81,15 +81,15 @@ final class MemberCommand {
 
         @Override
         public void run() {
+            refuseIf(!name.matches("[^,=]+"), "a member cannot start with this name: choose one without ',' and '='");
             var request = MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).setIsLearner(learner);
             MemberAddResponse response;
             try (BlockingEtcdClient calls = etcdClient()) {
                 List<Member> members = list(calls);
                 requireReachable(members);
-                boolean taken = members.stream().map(Member::getName).anyMatch(name::equals);
-                if (!json() && (taken || !name.matches("[^,=]+"))) {
-                    report(
-                            "the new member cannot start with the printed flags: give it a name that no other member has, without ',' and '='");
+                if (members.stream().map(Member::getName).anyMatch(name::equals)) {
+                    throw new CommandException("no member added: another one has the name " + name
+                            + ". Choose a new name, or remove that member first");
                 }
                 response = calls.call(EtcdMethod.MEMBER_ADD, request.build(), MemberAddResponse.parser());
             }

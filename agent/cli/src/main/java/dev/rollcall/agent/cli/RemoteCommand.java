@@ -2,6 +2,7 @@ package dev.rollcall.agent.cli;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.Endpoint;
@@ -10,8 +11,8 @@ import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -92,7 +93,12 @@ public abstract class RemoteCommand extends BaseCommand {
 
     /** The endpoints. An invalid one is a usage error. */
     protected final List<Endpoint> endpoints() {
-        return parse("", () -> tls.parse(endpoints));
+        List<Endpoint> all = parse("", () -> tls.parse(endpoints));
+        // A variable may be meant for another cluster. An agent on this host may lead to members with TLS.
+        boolean wantsTls = Stream.of("--cacert", "--cert").anyMatch(spec().commandLine().getParseResult()::hasMatchedOption);
+        boolean onlyPlain = all.stream().noneMatch(one -> one.tls() || HostAddress.isLoopback(one.host()));
+        refuseIf(wantsTls && onlyPlain, "--cacert and --cert have no effect on http://: write https:// in --endpoints");
+        return all;
     }
 
     /** Certificates for endpoints with TLS; null to trust the authorities of the system. */
@@ -104,25 +110,14 @@ public abstract class RemoteCommand extends BaseCommand {
     final AgentHttp agentHttp() {
         try {
             return new AgentHttp(endpoints(), tls(), token());
-        } catch (CommandException | CommandLine.ParameterException e) {
-            boolean wrongUser = login == null
-                    || e instanceof CommandLine.ParameterException
-                    || String.valueOf(e.getMessage()).contains(EtcdError.AUTH_FAILED.text());
-            if (wrongUser && !hasUserOfEtcdctl()) {
+        } catch (CommandException e) {
+            if (login == null || String.valueOf(e.getMessage()).contains(EtcdError.AUTH_FAILED.text())) {
                 throw e;
             }
             report("continuing without a user: " + e.getMessage());
             loggedIn = true;
             return new AgentHttp(endpoints(), tls(), null);
         }
-    }
-
-    /** That variable may be meant for another cluster, and releases before 0.2.0 do not read it for HTTP. */
-    private boolean hasUserOfEtcdctl() {
-        String user = Commands.environment(spec()).get("ETCDCTL_USER");
-        return user != null
-                && user.equals(spec().findOption("--user").getValue())
-                && spec().findOption("--token").getValue() == null;
     }
 
     final BlockingEtcdClient etcdClient() {

@@ -57,7 +57,6 @@ final class SetCommand extends RemoteCommand implements Runnable {
                 ? http.send("DELETE", path + reasonAsQuery(request), "", "id", AgentHttp.OWNER_TIMEOUT)
                 : http.send("POST", path, request.encode(), "id", AgentHttp.OWNER_TIMEOUT);
         printResult(changed.source(), InstanceTable.of(List.of(changed), false));
-        changed.texts("warnings").forEach(this::report);
     }
 
     private JsonObject request() {

@@ -13,8 +13,6 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
@@ -29,7 +27,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -99,6 +96,13 @@ class InstanceCommandsTest {
                 "doctor --if-lost a --upgrading|different examinations",
                 "doctor --if-lost a --voter-zone n1=|needs a zone for each name",
                 "doctor --voter-zone n1=a|needs --if-lost",
+                "kv del  --prefix|add --force",
+                "kv get k --rev -1|must not be negative",
+                "member add a,b --peer-urls http://127.0.0.1:1|choose one without",
+                "services --token t --user a:b|use one of them",
+                "services --user a:b --password c|no other password",
+                "services --password c|needs a --user",
+                "instances @pom.xml|give its arguments directly",
                 "consumers orders/o-1|not for an instance"
             })
     void refusesInvalidArgumentsWithoutRequest(String line, String message) {
@@ -219,13 +223,6 @@ class InstanceCommandsTest {
         assertEquals(0, Commands.run(drain, Map.of("ROLLCALL_DRAIN_UNTIL_RESTART", "Yes\r"), out, out));
         assertEquals(2, Commands.run(drain, Map.of("ROLLCALL_DRAIN_UNTIL_RESTART", "maybe"), out, out));
         assertEquals(Collections.nCopies(2, "POST /v1/agent/drain {'untilRestart':true}"), changes);
-    }
-
-    @Test
-    void readsAFileOfArgumentsInPlaceOfAService(@TempDir Path directory) throws IOException {
-        responses.put("GET /v1/services/web?all=true", "{'instances':[" + INSTANCE + "]}");
-        assertTrue(run(0, "instances @" + Files.writeString(directory.resolve("arguments"), "web\n"))
-                .contains("o-1"));
     }
 
     @Test
@@ -372,6 +369,19 @@ class InstanceCommandsTest {
         });
         assertTrue(Thread.interrupted());
         assertEquals("a\nrollcall: this list is outdated: no agent\nb\n", text.toString());
+    }
+
+    @Test
+    void credentialsAreNeverDropped() {
+        PrintStream stream = new PrintStream(output, true, UTF_8);
+        String at = "--endpoints=127.0.0.1:" + agent.getAddress().getPort();
+        responses.put("GET /v1/services", "{'services':[]}");
+        assertEquals(2, Commands.run(List.of("services", at), Map.of("ETCDCTL_USER", "root"), stream, stream));
+        // The user is chosen instead of the token, and lacks a password.
+        List<String> asUser = List.of("services", "--user=root", at);
+        assertEquals(2, Commands.run(asUser, Map.of("ROLLCALL_TOKEN", "t"), stream, stream));
+        List<String> plain = List.of("services", "--cacert=ca.crt", "--endpoints=http://agent.invalid:2379");
+        assertEquals(2, Commands.run(plain, Map.of(), stream, stream), () -> output.toString(UTF_8));
     }
 
     /** Returns standard output and standard error. */
