@@ -95,7 +95,7 @@ def _beside_agent(engine: Engine, name: str, mib: int) -> None:
     with ThreadPoolExecutor() as threads:
         outcomes = {instances(0), *threads.map(instances, range(3))}
     require(engine.state(name)["Running"], f"with {mib} MiB, a command has ended the agent")
-    events = json.loads(send("127.0.0.1", 2379, f"/v1/history?service=web&instance={name}"))["events"]
+    events = json.loads(send("127.0.0.1", 2379, f"/v1/services/web/history?instance={name}"))["events"]
     require(listed() and all(event["event"] != "expired" for event in events), f"with {mib} MiB, a command has cost the instance: {events}")
     engine.sh(f"docker stop -t 30 {name}")
     say(f"commands leave an agent with {mib} MiB unharmed: {'; '.join(sorted(outcomes))}")
