@@ -68,7 +68,8 @@ final class CredentialOptions {
         if (user == null || command.isUsageHelpRequested()) {
             return;
         }
-        if (given.test("--token") && Stream.of("--user", "--password", "--password-file").anyMatch(given)) {
+        if (given.test("--token")
+                && Stream.of("--user", "--password", "--password-file").anyMatch(given)) {
             throw new ParameterException(command, "--token replaces a user and its password: use one of them");
         }
         String name = user.getValue();

@@ -95,7 +95,8 @@ public abstract class RemoteCommand extends BaseCommand {
     protected final List<Endpoint> endpoints() {
         List<Endpoint> all = parse("", () -> tls.parse(endpoints));
         // A variable may be meant for another cluster. An agent on this host may lead to members with TLS.
-        boolean wantsTls = Stream.of("--cacert", "--cert").anyMatch(spec().commandLine().getParseResult()::hasMatchedOption);
+        boolean wantsTls =
+                Stream.of("--cacert", "--cert").anyMatch(spec().commandLine().getParseResult()::hasMatchedOption);
         boolean onlyPlain = all.stream().noneMatch(one -> one.tls() || HostAddress.isLoopback(one.host()));
         refuseIf(wantsTls && onlyPlain, "--cacert and --cert have no effect on http://: write https:// in --endpoints");
         return all;

@@ -23,6 +23,61 @@ export function textOf(array, cut) {
   }
 }
 
+/** Stands for a carriage return, which browsers hide in text and replace in a text area. */
+const CR = '\u240d';
+/** Deeper JSON is shown as it is, because its indentation would outgrow it. */
+const MAX_DEPTH = 32;
+const JSON_TOKEN = /"(?:[^"\\]+|\\.)*"|[[{]\s*[\]}]|[[\]{},:]|[^\s"[\]{},:]+/g;
+
+/** Returns a value for reading. JSON gets other white space only, so its numbers, escapes and repeated keys stay as written. */
+export function readable(text) {
+  return indented(text) ?? text.replace(/\r(?!\n)/g, CR);
+}
+
+/** Returns undefined unless the text is an object or a list in JSON. */
+function indented(text) {
+  try {
+    JSON.parse(/^[[{]/.test(text) ? text : '');
+  } catch {
+    return undefined;
+  }
+  let depth = 0;
+  let result = '';
+  const line = () => `\n${'  '.repeat(depth)}`;
+  for (const [token] of text.matchAll(JSON_TOKEN)) {
+    if (token === '{' || token === '[') {
+      depth++;
+      result += token + line();
+    } else if (token === '}' || token === ']') {
+      depth--;
+      result += line() + token;
+    } else {
+      result += token + (token === ',' ? line() : token === ':' ? ' ' : '');
+    }
+    if (depth > MAX_DEPTH) {
+      return undefined;
+    }
+  }
+  return result;
+}
+
+/**
+ * Prepares a value for a text area, which has only line feeds. Returns undefined if an edit would change other bytes too.
+ *
+ * @returns {{ text: string, restore: (edited: string) => string, note?: string } | undefined}
+ */
+export function editable(value) {
+  if (!value.includes('\r')) {
+    return { text: value, restore: edited => edited };
+  }
+  if (!/\r(?!\n)|(?<!\r)\n/.test(value)) {
+    return { text: value.replaceAll('\r', ''), restore: edited => edited.replaceAll('\n', '\r\n'), note: 'Lines end with CR LF.' };
+  }
+  return value.includes(CR)
+    ? undefined
+    : { text: value.replaceAll('\r', CR), restore: edited => edited.replaceAll(CR, '\r'), note: `${CR} is a carriage return.` };
+}
+
 /** Returns a key as text, with escapes if it is not text. */
 export function keyName(base64) {
   const array = decode(base64);

@@ -1,6 +1,6 @@
 // The keys of the store. Keys and values are bytes that any client may have written.
 import { etcd, login, user } from './api.js';
-import { decode, encode, hexDump, keyName, prefixEnd, textOf } from './bytes.js';
+import { decode, editable, encode, hexDump, keyName, prefixEnd, readable, textOf } from './bytes.js';
 import { bytes, confirm, count, h, notice, search, update } from './dom.js';
 import { listFolder } from './folders.js';
 
@@ -206,12 +206,7 @@ export function keysView(shared, parameter) {
   function value(kv, revision) {
     const array = decode(kv.value);
     const text = textOf(array, kv.cut);
-    let shown = text ?? hexDump(array.slice(0, HEX_BYTES));
-    try {
-      shown = /^[[{]/.test(shown) ? JSON.stringify(JSON.parse(shown), null, 2) : shown;
-    } catch {
-      // Not JSON: shown as it is.
-    }
+    const shown = text === undefined ? hexDump(array.slice(0, HEX_BYTES)) : readable(text);
     const isCut = kv.cut || (text === undefined && array.length > HEX_BYTES);
     const lease = BigInt(kv.lease ?? 0);
     const fact = (name, content) => h('div', {}, h('dt', {}, name), h('dd', {}, content));
@@ -228,7 +223,7 @@ export function keysView(shared, parameter) {
       h('div', { class: 'actions' },
         kv.version > 1 && h('button', { onclick: () => open(kv.key, BigInt(kv.mod_revision) - 1n) }, 'Earlier revision'),
         revision !== 0 && h('button', { onclick: () => open(kv.key) }, 'Current value'),
-        shared.writes && revision === 0 && text !== undefined && !kv.cut && h('button', { onclick: () => edit(kv, text) }, 'Edit'),
+        shared.writes && revision === 0 && text !== undefined && !kv.cut && editable(text) && h('button', { onclick: () => edit(kv, text) }, 'Edit'),
         shared.writes && revision === 0 && h('button', { class: 'danger', onclick: () => remove(kv) }, 'Delete')),
     ].filter(Boolean);
   }
@@ -237,17 +232,19 @@ export function keysView(shared, parameter) {
   function edit(kv, text) {
     const name = kv ? undefined : h('input', { 'aria-label': 'Key', placeholder: 'Key', value: prefix, required: true });
     const area = h('textarea', { 'aria-label': 'Value', rows: 16, spellcheck: 'false' });
-    area.value = text;
+    const editor = editable(text);
+    area.value = editor.text;
     const done = key => { panel.replaceChildren(); open(key); };
     const save = () => {
       const key = kv?.key ?? encode(new TextEncoder().encode(name.value));
-      const put = { key, value: encode(new TextEncoder().encode(area.value)), ignore_lease: Boolean(kv) };
+      const put = { key, value: encode(new TextEncoder().encode(editor.restore(area.value))), ignore_lease: Boolean(kv) };
       write(kv, key, { request_put: put }, done);
     };
     selected = kv?.key;
     current = undefined;
     columns.classList.add('selected');
     panel.replaceChildren(kv ? h('header', {}, h('h2', {}, keyName(kv.key))) : h('h2', {}, 'New key'), ...(name ? [name] : []), area,
+      ...(editor.note ? [h('p', { class: 'summary' }, editor.note)] : []),
       h('div', { class: 'actions' },
         h('button', { onclick: () => done(kv?.key) }, 'Cancel'),
         h('button', { class: 'primary', onclick: save }, 'Save')));

@@ -10,6 +10,7 @@ const SHOWN_TAGS = 5;
 const INPUT_MS = 250;
 /** While services change, the search is repeated at this interval. */
 const SEARCH_AGAIN_MS = 3_000;
+const RULES_MS = 10_000;
 
 const COLUMNS = STATUSES.filter(status => status !== 'passing');
 
@@ -62,6 +63,17 @@ function serviceRow({ service, matching }) {
     }));
 }
 
+/** Names the rules of a service without instances. */
+function dormantRow({ name, split = {}, protectBelow, failover, rulesProblem }) {
+  const rules = [...Object.entries(split).map(([tag, share]) => `split: ${tag} ${percent(share)}`),
+    protectBelow && `keeps failing instances below ${percent(protectBelow)}`,
+    failover && (failover.to.length ? `fails over to ${failover.to.join(', ')}` : 'no failover'),
+    rulesProblem && 'rules ignored'];
+  return h('tr', {},
+    h('th', { scope: 'row' }, h('a', { href: `#/services/${name}` }, name)),
+    h('td', {}, rules.filter(Boolean).join('; ')));
+}
+
 function segment(status, number) {
   const part = h('i', { class: status });
   part.style.flexGrow = number;
@@ -90,6 +102,10 @@ export function servicesView(shared) {
       COLUMNS.map(status => h('th', { scope: 'col', class: 'number' }, status)))),
     body);
   const rest = h('div', { class: 'rest' });
+  const dormantBody = h('tbody');
+  const dormant = h('table', { class: 'services dormant', hidden: true },
+    h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'without instances'), h('th', { scope: 'col' }, 'rules for its next instances'))),
+    dormantBody);
   const field = search('Name, tag, zone, address, metadata', list.query, text => {
     list.query = text.trim();
     list.limit = PAGE;
@@ -104,6 +120,16 @@ export function servicesView(shared) {
   let lastSearch;
   /** Whether services have changed since the last search began. */
   let outdated = false;
+
+  /** The services that have rules. No event reports those without instances, so they are read at intervals. */
+  let ruled = [];
+  const rulesTimer = setInterval(() => document.hidden || readRules(), RULES_MS);
+
+  async function readRules() {
+    // The banner of the page reports a lost connection.
+    ruled = await get('v1/services?rules=true').then(response => response.services, () => ruled);
+    draw();
+  }
 
   /** Asks the agent, because the page has no instances. The agent asks a voter if it holds only some services. */
   async function find() {
@@ -153,9 +179,13 @@ export function servicesView(shared) {
       service, matching: !isNamed(service) && matches.counts.get(service.name),
     })), ({ service }) => service.name, serviceRow);
     table.hidden = found.length === 0;
+    const waiting = ruled.filter(service => shared.loaded && !list.filter && !shared.services.has(service.name) && isNamed(service));
+    update(dormantBody, waiting.slice(0, list.limit), service => service.name, dormantRow);
+    dormant.hidden = waiting.length === 0;
     message.replaceChildren(...(matches.error && matches.query === list.query
       ? [h('div', { class: 'alert' }, h('p', {}, h('strong', {}, 'Only names are searched: '), matches.error.message))] : []));
-    rest.replaceChildren(...(found.length ? showMore(found.length, list.limit, () => { list.limit += PAGE; draw(); }) : [empty()]));
+    rest.replaceChildren(...(found.length ? [] : [empty()]),
+      ...showMore(Math.max(found.length, waiting.length), list.limit, () => { list.limit += PAGE; draw(); }));
   }
 
   function empty() {
@@ -168,10 +198,11 @@ export function servicesView(shared) {
     return list.query && matches.query !== list.query ? notice('Searching') : notice('No service matches', 'Change the search or the filter.');
   }
 
+  readRules();
   return {
     title: 'Services',
     element: h('section', {},
-      h('div', { class: 'head' }, h('h1', {}, 'Services'), summary, field), filters.element, message, table, rest),
+      h('div', { class: 'head' }, h('h1', {}, 'Services'), summary, field), filters.element, message, table, rest, dormant),
     changed,
     /** Selects the service that was open before. */
     opened(last) {
@@ -181,6 +212,7 @@ export function servicesView(shared) {
     },
     close() {
       clearTimeout(timer);
+      clearInterval(rulesTimer);
       lastSearch = undefined;
     },
   };

@@ -43,6 +43,7 @@ class CachedLookupsIT {
     private static final List<String> UNCACHED = List.of(
             get("/v1/services/unknown"),
             get("/v1/services/web?tga=a"),
+            get("/v1/services/web?_=1"),
             get("/v1/services/web?token=a"),
             get("/v1/services/web?site=west"),
             get("/v1/services/web?all=1"),

@@ -346,6 +346,65 @@ class WebPageIT {
     }
 
     /** Clicks the button of a dialog, and waits until that has closed. */
+    @Test
+    void keepsTheBytesOfValuesAndShowsAllRules(@TempDir Path directory) throws Exception {
+        String address = "http://127.0.0.1:" + ports.get(0);
+        try (AgentProcess voter = agent(
+                        directory,
+                        "n1",
+                        address,
+                        "--initial-cluster=n1=http://127.0.0.1:" + ports.get(1),
+                        "--data-dir=" + directory.resolve("n1"),
+                        "--ui-writes");
+                Browser browser = new Browser()) {
+            voter.start();
+            new AgentMonitor(ports.get(0)).awaitReady();
+            String json = "{\"id\":9007199254740993,\"v\":1.10,\"v\":1e3,\"2\":\"\\u0041 ,{\",\"1\":[]}";
+            List<String> values = List.of(json, "a\r\nb\r\n", "\ufeffa\r\nb\nc\rd", "\n a\n");
+            for (int at = 0; at < values.size(); at++) {
+                String value = values.get(at);
+                put(address, "k" + at + "/v", value);
+                browser.open(address + "/ui/#/keys/k" + at + "/");
+                awaitText(browser, "k" + at + "/");
+                Await.until(
+                        "the folder is listed",
+                        () -> browser.text().contains("rev ") && !browser.text().contains("Version"));
+                browser.click("//button[span='v']");
+                awaitText(browser, "Version");
+                if (value.equals(json)) {
+                    awaitText(browser, """
+                              "id": 9007199254740993,
+                              "v": 1.10,
+                              "v": 1e3,
+                              "2": "\\u0041 ,{",
+                              "1": []
+                            }""");
+                }
+                browser.click("//button[.='Edit']");
+                browser.type("//textarea", "!");
+                browser.click("//button[.='Save']");
+                awaitText(browser, "Earlier revision");
+                String range = "POST /v3/kv/range {\"key\":\"" + base64("k" + at + "/v") + "\"}";
+                assertEquals(
+                        base64(value + "!"),
+                        new JsonObject(send(range))
+                                .getJsonArray("kvs")
+                                .getJsonObject(0)
+                                .getString("value"));
+            }
+
+            send("PUT /v1/services/later/split {\"split\":{\"canary\":10},\"force\":true}");
+            browser.open(address + "/ui/#/services");
+            awaitText(browser, "split: canary 10");
+            browser.click("//a[.='later']");
+            awaitText(browser, "No instances");
+        }
+    }
+
+    private String send(String request) {
+        return new Callers(null).send(Callers.Who.LOCAL, ports.get(0), request).body();
+    }
+
     private static void submit(Browser browser, String button) throws Exception {
         browser.click("//dialog//button[.='" + button + "']");
         Await.until(
