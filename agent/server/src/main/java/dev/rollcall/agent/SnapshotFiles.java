@@ -5,12 +5,13 @@ import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.store.TokenFormats;
 import dev.rollcall.agent.config.flags.RestoreFlags;
 import dev.rollcall.agent.member.api.StartException;
-import dev.rollcall.agent.member.membership.InitialCluster;
 import dev.rollcall.common.text.PlainText;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
 import dev.rollcall.storage.etcd.Progress;
 import dev.rollcall.storage.sqlite.DataDirectoryException;
 import dev.rollcall.storage.sqlite.DiskException;
+import dev.rollcall.storage.sqlite.MemberIdentity;
+import dev.rollcall.storage.sqlite.RevisionBump;
 import dev.rollcall.storage.sqlite.SavedSnapshot;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -51,21 +52,21 @@ final class SnapshotFiles {
             Usage: rollcall snapshot restore FILE [flags]
             Creates the store of one member of a new cluster that starts with the snapshot's keys.
             The snapshot is one of Rollcall, or of etcd 3.4 to 3.7.
-            Run it once for each member with the same file and --bump-revision, then start the members.
+            Run it once for each member with the same file and --initial-cluster, then start the members.
 
               --name NAME                          name of the member (default: default)
               --data-dir DIR                       data directory of the member (default: NAME.rollcall)
-              --initial-cluster NAME=URL,..        all members of the new cluster (default: this member)
+              --initial-cluster NAME=URL,..        all members of the new cluster; required if the snapshot is of several
               --initial-advertise-peer-urls URL,.. peer URLs of this member (default: as in --initial-cluster)
               --initial-cluster-token TOKEN        distinguishes clusters with the same members
-              --bump-revision N                    adds N to the revision, so that it is above all that clients have seen
-              --mark-compacted                     makes watchers list the keys again; required with --bump-revision
+              --bump-revision N                    adds N to the revision, so that watchers list the keys again
+                                                   (default: 1000000000, more after an earlier restore; 0 for etcd's snapshot)
+              --mark-compacted                     gives a snapshot of etcd the default --bump-revision too
               --replace                            moves a store in the directory to DIR/replaced-1; other files stay
               --skip-hash-check                    ignores the hash at the end of the file; etcd's member/snap/db has none
 
             Example: rollcall snapshot restore backup.db --name n1 --data-dir n1.rollcall
-                       --initial-cluster n1=http://a:2380,n2=http://b:2380 --initial-advertise-peer-urls http://a:2380
-                       --bump-revision 1000000000 --mark-compacted
+                       --initial-cluster n1=http://a:2380,n2=http://b:2380
             """;
 
     private SnapshotFiles() {}
@@ -120,18 +121,24 @@ final class SnapshotFiles {
             return on;
         }
 
-        /** Removes the flags that change the revision and returns by how much it is increased. */
-        long takeBump() throws ConfigException {
-            String value = Objects.requireNonNullElse(flags.remove(BUMP), "0");
+        /** Removes the flags that change the revision. */
+        RestorePlan.Bump takeBump() throws ConfigException {
+            Boolean compacted = flags.containsKey(MARK_COMPACTED) ? takeSwitch(MARK_COMPACTED) : null;
+            String value = flags.remove(BUMP);
+            if (value == null) {
+                return compacted == null
+                        ? new RestorePlan.Bump(null, false)
+                        : new RestorePlan.Bump(compacted ? null : 0L, compacted);
+            }
             long bump = value.matches("[0-9]{1,18}") ? Long.parseLong(value) : -1;
             if (bump < 0 || bump >= SavedSnapshot.MAX_REVISION) {
                 throw new ConfigException(
                         "--" + BUMP + ": '" + value + "' is not a number below " + SavedSnapshot.MAX_REVISION);
             }
-            if (takeSwitch(MARK_COMPACTED) != (bump > 0)) {
+            if (compacted != null && compacted != (bump > 0)) {
                 throw new ConfigException("--" + MARK_COMPACTED + " and a --" + BUMP + " above 0 need each other");
             }
-            return bump;
+            return new RestorePlan.Bump(bump, false);
         }
     }
 
@@ -235,7 +242,7 @@ final class SnapshotFiles {
     private static String restore(List<String> words, Progress progress, PrintStream err)
             throws ConfigException, IOException {
         Arguments arguments = Arguments.parse(words, RESTORE_FLAGS, SWITCHES);
-        long bump = arguments.takeBump();
+        RestorePlan.Bump bump = arguments.takeBump();
         boolean replace = arguments.takeSwitch(REPLACE);
         boolean checkHash = !arguments.takeSwitch(SKIP_HASH);
         RestoreFlags member = RestoreFlags.read(arguments.flags().entrySet().stream()
@@ -253,13 +260,17 @@ final class SnapshotFiles {
             err.append("rollcall: warning: service discovery needs the user " + TokenFormats.VOTER_USER
                     + ": run 'rollcall auth init --user root' when the members have started\n");
         }
-        InitialCluster cluster = InitialCluster.restored(member.name(), member.bootstrap(), snapshot.hash(), bump);
-        SavedSnapshot.Restored restored = snapshot.restore(
-                member.dataDir(), new SavedSnapshot.Restore(cluster.identity(), cluster.members(), bump, replace));
-        return "created " + member.dataDir() + " for member "
-                + Long.toHexString(cluster.identity().memberId()) + " of the new cluster "
-                + Long.toHexString(cluster.identity().clusterId()) + " at revision "
+        RestorePlan plan = new RestorePlan(member, snapshot, bump);
+        SavedSnapshot.Restored restored = snapshot.restore(member.dataDir(), replace, plan);
+        MemberIdentity owner = restored.settings().owner();
+        long added = restored.settings().revisionBump();
+        return "created " + member.dataDir() + " for member " + Long.toHexString(owner.memberId())
+                + " of the new cluster " + Long.toHexString(owner.clusterId()) + " at revision "
                 + restored.state().revision() + describe(etcd)
+                + (added > RevisionBump.STEP && bump.amount() == null
+                        ? "\nthis directory was restored before: on a member that prints another revision, add --"
+                                + BUMP + " " + added
+                        : "")
                 + (restored.replaced() == null ? "" : "\nthe former store is in " + restored.replaced());
     }
 }

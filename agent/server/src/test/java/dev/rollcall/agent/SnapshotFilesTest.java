@@ -7,8 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.member.membership.MemberFiles;
+import dev.rollcall.storage.apply.ReplicatedState;
+import dev.rollcall.storage.apply.StateImage;
+import dev.rollcall.storage.member.MemberRole;
+import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.sqlite.DataDirectory;
 import dev.rollcall.storage.sqlite.DataDirectoryException;
+import dev.rollcall.storage.sqlite.RevisionBump;
 import dev.rollcall.storage.sqlite.SqliteState;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -25,6 +31,7 @@ import java.util.Arrays;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -90,9 +97,54 @@ class SnapshotFilesTest {
     }
 
     @Test
+    void bumpsUnlessToldNotTo() throws IOException {
+        assertContains("at revision 1000000001", restore(0, snapshot, "a"));
+        assertContains("at revision 6\n", restore(0, snapshot, "b", "--bump-revision=5"));
+        assertContains("at revision 1\n", restore(0, snapshot, "c", "--bump-revision=0"));
+    }
+
+    @Test
+    void secondRestorePassesTheRevisionsOfTheFirst() throws Exception {
+        restore(0, snapshot, "a");
+        assertContains("at revision 1000000001", restore(0, snapshot, "a", "--replace"));
+        publishMembers(temp.resolve("a"), 1);
+        assertContains("stays below revision", restore(1, snapshot, "a", "--replace", "--bump-revision=1000000000"));
+        for (int repeated = 0; repeated < 2; repeated++) {
+            assertContains("at revision 2000000001", restore(0, snapshot, "a", "--replace"));
+        }
+        assertEquals(RevisionBump.above(70, 1_000_000_069), RevisionBump.above(70, 1_000_900_000));
+    }
+
+    @Test
+    void snapshotOfSeveralMembersNeedsTheirList() throws Exception {
+        restore(0, snapshot, "source");
+        publishMembers(temp.resolve("source"), 3);
+        byte[] ofThree = Files.readAllBytes(temp.resolve("source/state-1.db"));
+        assertContains("add the --initial-cluster", restore(1, ofThree, "a"));
+        assertFalse(Files.exists(temp.resolve("a")));
+        restore(0, ofThree, "a", "--initial-cluster=default=http://localhost:2380");
+    }
+
+    /** Gives a store members that have started. */
+    private static void publishMembers(Path data, int count) {
+        try (DataDirectory directory = DataDirectory.open(data);
+                SqliteState file = SqliteState.open(directory, directory.stateFileName(), () -> 0)) {
+            List<MemberRow> members = LongStream.rangeClosed(1, count)
+                    .mapToObj(id -> new MemberRow(id, "n" + id, MemberRole.VOTER, List.of("http://n:" + id), List.of()))
+                    .toList();
+            StateImage image = file.image();
+            List<MemberRow> rows = new ArrayList<>(members);
+            image.members().forEach(old -> rows.add(MemberRow.removed(old.id())));
+            ReplicatedState state = ReplicatedState.recover(image, file, MemberFiles.stateLimits());
+            file.start(flushed -> {}, failure -> {});
+            state.bootstrap(rows);
+            file.submit(state.seal());
+        }
+    }
+
+    @Test
     void refusesInvalidBump() throws IOException {
-        assertContains("need each other", restore(2, snapshot, "a", "--bump-revision=5"));
-        assertContains("need each other", restore(2, snapshot, "a", "--mark-compacted"));
+        assertContains("need each other", restore(2, snapshot, "a", "--bump-revision=0", "--mark-compacted"));
         assertContains("need each other", restore(2, snapshot, "a", "--bump-revision=5", "--mark-compacted=false"));
         assertContains("--bump-revision", restore(2, snapshot, "a", "--bump-revision=-1", "--mark-compacted"));
         assertContains("--bump-revision", restore(2, snapshot, "a", "--bump-revision=" + Long.MAX_VALUE));

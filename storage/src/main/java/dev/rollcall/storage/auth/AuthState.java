@@ -67,6 +67,11 @@ public final class AuthState {
         return revision == EMPTY.revision;
     }
 
+    /** Whether both have the same settings, users, roles and tokens. The revision does not count tokens or the enabling. */
+    public boolean hasContentOf(AuthState other) {
+        return enabled == other.enabled && users.equals(other.users) && roles.equals(other.roles);
+    }
+
     /** All users by name. */
     public SortedMap<String, User> users() {
         return users;

@@ -155,6 +155,11 @@ public final class EtcdSnapshot {
         return small.count(AuthRow.Kind.ROLE);
     }
 
+    /** Number of members of etcd's cluster. */
+    public int members() {
+        return small.members;
+    }
+
     /** Number of key revisions. */
     public long keyRevisions() {
         return keys.entries();

@@ -52,6 +52,7 @@ final class SmallBuckets {
     final long compactScheduled;
     final long compactFinished;
     final boolean authEnabled;
+    final int members;
 
     private final BoltFile file;
     /** Entries of the buckets with fixed keys, by {@code bucket/key}. */
@@ -82,6 +83,7 @@ final class SmallBuckets {
         readLeases();
         readAuth();
         readAlarms();
+        members = countMembers();
     }
 
     private static String text(byte[] bytes) {
@@ -202,6 +204,12 @@ final class SmallBuckets {
     /** Number of users or roles. */
     long count(AuthRow.Kind kind) {
         return auth.stream().filter(row -> row.kind() == kind).count();
+    }
+
+    private int countMembers() throws IOException {
+        int[] count = {0};
+        file.forEach("members", (key, value) -> count[0]++);
+        return count[0];
     }
 
     private void readAlarms() throws IOException {

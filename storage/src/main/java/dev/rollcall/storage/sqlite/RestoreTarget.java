@@ -1,10 +1,14 @@
 package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.common.file.PrivateFiles;
+import dev.rollcall.storage.apply.StateImage;
+import dev.rollcall.storage.member.MemberRow;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -68,6 +72,37 @@ final class RestoreTarget implements AutoCloseable {
         installing = Files.exists(staging);
         PrivateFiles.emptyDirectory(staging);
         return staging;
+    }
+
+    /**
+     * The highest revision of the stores in the directory, including those that were moved aside; 0 if there is none. A store
+     * counts only if a member has started with it, so that a repeated restore has the result of the first.
+     */
+    long servedRevision() throws IOException {
+        List<Path> directories = new ArrayList<>(List.of(path));
+        try (DirectoryStream<Path> aside = Files.newDirectoryStream(path, "{replaced-*,removed}")) {
+            aside.forEach(directories::add);
+        }
+        long revision = 0;
+        for (Path directory : directories) {
+            for (Path file : DataDirectory.memberFiles(directory)) {
+                if (StateFileNames.isGeneration(String.valueOf(file.getFileName()))) {
+                    revision = Math.max(revision, servedRevision(file));
+                }
+            }
+        }
+        return revision;
+    }
+
+    private static long servedRevision(Path state) {
+        try (SqliteFile file = SqliteFile.openForMaintenance(state, StateFile.FORMAT)) {
+            StateImage image = StateFileImage.read(file);
+            return image.members().stream().anyMatch(MemberRow::started)
+                    ? image.meta().revision()
+                    : 0;
+        } catch (DamagedFileException | DiskException e) {
+            return 0; // a restore is the remedy for a damaged store
+        }
     }
 
     /** Makes the built store that of the directory. Returns where the former store is now; null if there was none. */

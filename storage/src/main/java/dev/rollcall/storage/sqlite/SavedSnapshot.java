@@ -3,8 +3,11 @@ package dev.rollcall.storage.sqlite;
 import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.common.text.Sha256;
 import dev.rollcall.storage.apply.StateImage;
+import dev.rollcall.storage.auth.AuthState;
+import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
 import dev.rollcall.storage.etcd.Progress;
+import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.row.KvRow;
 import dev.rollcall.storage.row.StateMeta;
@@ -68,16 +71,31 @@ public final class SavedSnapshot {
      * @param owner the member and its cluster
      * @param members members of the new cluster; they replace those in the snapshot
      * @param revisionBump is added to the revision, and all earlier revisions are compacted; 0 for neither
-     * @param replace whether the directory may contain a store, which is moved aside
      */
-    public record Restore(MemberIdentity owner, List<MemberRow> members, long revisionBump, boolean replace) {}
+    public record Restore(MemberIdentity owner, List<MemberRow> members, long revisionBump) {}
+
+    /**
+     * What a restore has found in the snapshot and in the data directory.
+     *
+     * @param revision of the snapshot
+     * @param members size of the cluster that has saved the snapshot
+     * @param replacedRevision highest revision of the stores in the directory; 0 if there is none
+     */
+    public record Found(long revision, int members, long replacedRevision) {}
+
+    /** Chooses the settings of a restore, or refuses it. */
+    @FunctionalInterface
+    public interface Planner {
+        Restore plan(Found found) throws IOException;
+    }
 
     /**
      * Result of a restore.
      *
      * @param replaced directory with the store that was moved aside; null if there was none
      */
-    public record Restored(StateMeta state, @Nullable Path replaced) {}
+    public record Restored(
+            Restore settings, StateMeta state, @Nullable Path replaced) {}
 
     /**
      * Opens a snapshot and verifies its hash.
@@ -179,13 +197,14 @@ public final class SavedSnapshot {
      * Creates the store of a member of a new cluster that starts with this state. Changes no existing file before the snapshot
      * is verified.
      *
+     * @param replace whether the directory may contain a store, which is moved aside
      * @throws IOException if the snapshot cannot be read or is damaged, or the directory cannot be written
      * @throws DataDirectoryException if the directory is in use
      */
-    public Restored restore(Path directory, Restore settings) throws IOException {
-        try (RestoreTarget target = new RestoreTarget(directory, settings.replace())) {
-            StateMeta state = build(target.staging(), settings);
-            return new Restored(state, target.install());
+    public Restored restore(Path directory, boolean replace, Planner planner) throws IOException {
+        try (RestoreTarget target = new RestoreTarget(directory, replace)) {
+            Restored built = build(target, planner);
+            return new Restored(built.settings(), built.state(), target.install());
         } catch (DamagedFileException e) {
             throw damaged(path, e.problem());
         } catch (FileSystemException e) {
@@ -193,7 +212,8 @@ public final class SavedSnapshot {
         }
     }
 
-    private StateMeta build(Path staging, Restore settings) throws IOException {
+    private Restored build(RestoreTarget target, Planner planner) throws IOException {
+        Path staging = target.staging();
         try (DataDirectory fresh = DataDirectory.open(staging)) {
             Path state = staging.resolve(fresh.stateFileName());
             PrivateFiles.createFile(state);
@@ -205,29 +225,54 @@ public final class SavedSnapshot {
             try (FileChannel channel = FileChannel.open(state, StandardOpenOption.WRITE)) {
                 channel.force(true);
             }
-            StateMeta restored = adapt(state, settings);
-            fresh.log().initializeRestored(settings.owner(), settings.members(), restored);
-            return restored;
+            try (StateFile file = StateFile.open(state)) {
+                StateImage image = file.image();
+                verifyRows(image, file.expectedRows());
+                Restore settings =
+                        planner.plan(new Found(image.meta().revision(), members(image), target.servedRevision()));
+                StateMeta restored = adapt(file, image.meta(), settings);
+                fresh.log().initializeRestored(settings.owner(), settings.members(), restored);
+                return new Restored(settings, restored, null);
+            }
         }
     }
 
-    /** Verifies the copy of the state and makes it that of the new cluster. */
-    private StateMeta adapt(Path state, Restore settings) throws IOException {
-        try (StateFile file = StateFile.open(state)) {
-            StateImage image = file.image();
-            verifyRows(image, file.expectedRows());
-            StateMeta meta = image.meta();
-            if (settings.revisionBump() > MAX_REVISION - meta.revision()) {
-                throw new IOException(path + " has revision " + meta.revision() + ": use a --bump-revision of at most "
-                        + (MAX_REVISION - meta.revision()));
-            }
-            if (settings.revisionBump() > 0) {
-                meta = file.skipTo(meta.revision() + settings.revisionBump(), meta);
-            }
+    private int members(StateImage image) {
+        return etcd != null
+                ? etcd.members()
+                : (int) image.members().stream()
+                        .filter(row -> row.role() != MemberRole.REMOVED)
+                        .count();
+    }
+
+    /** Makes the copy of the state that of the new cluster. */
+    private StateMeta adapt(StateFile file, StateMeta meta, Restore settings) throws IOException {
+        long bump = settings.revisionBump();
+        if (bump > MAX_REVISION - meta.revision()) {
+            throw new IOException(path + " has revision " + meta.revision() + ": use a --bump-revision of at most "
+                    + (MAX_REVISION - meta.revision()));
+        }
+        try {
+            StateMeta restored = bump > 0 ? file.skipTo(meta.revision() + bump, meta) : meta;
             file.assignTo(settings.owner().clusterId(), settings.members());
-            return meta;
+            return restored;
         } catch (SQLException e) {
-            throw new IOException("writing " + state + ": " + e.getMessage(), e);
+            throw new IOException("writing " + file.path() + ": " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * The users, roles and settings in a snapshot of Rollcall. Reads the file in place, in a process that has opened a data directory.
+     *
+     * @throws IOException if the file cannot be read or is damaged
+     */
+    public AuthState auth() throws IOException {
+        try (SqliteFile file = SqliteFile.openUnchanging(path)) {
+            AuthTable table = new AuthTable();
+            table.restore(StateFileImage.read(file).auth());
+            return table.state();
+        } catch (DamagedFileException | DiskException | IllegalArgumentException e) {
+            throw new IOException("cannot read the users in " + path + ": " + e.getMessage(), e);
         }
     }
 

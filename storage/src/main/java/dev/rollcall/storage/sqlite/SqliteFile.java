@@ -89,6 +89,20 @@ final class SqliteFile implements AutoCloseable {
         return file;
     }
 
+    /** Opens a file that no process writes, for reading. Takes no lock and creates no file beside it. */
+    static SqliteFile openUnchanging(Path path) {
+        SQLiteConfig config = new SQLiteConfig();
+        config.setReadOnly(true);
+        try {
+            SqliteFile file =
+                    new SqliteFile(path, config.createConnection("jdbc:sqlite:" + path.toUri() + "?immutable=1"));
+            file.connection.setAutoCommit(false);
+            return file;
+        } catch (SQLException e) {
+            throw DiskException.of(path, "opening", e);
+        }
+    }
+
     private static SqliteFile open(Path path, FileFormat format, boolean main) {
         SQLiteConfig config = new SQLiteConfig();
         // By default the driver runs a SELECT after every INSERT.

@@ -89,7 +89,7 @@ class SavedSnapshotTest {
     void bumpedRevisionIsCompactedAndKeepsAllKeys() throws IOException {
         Path target = temp.resolve("bumped");
         MemberIdentity owner = new MemberIdentity(DiskMember.CLUSTER, 1);
-        SavedSnapshot.open(file).restore(target, new SavedSnapshot.Restore(owner, MEMBERS, 1_000, false));
+        SavedSnapshot.open(file).restore(target, false, found -> new SavedSnapshot.Restore(owner, MEMBERS, 1_000));
         RangeRequest.Builder all = RangeRequest.newBuilder()
                 .setKey(ByteString.copyFrom(new byte[1]))
                 .setRangeEnd(ByteString.copyFrom(new byte[1]));
@@ -120,7 +120,7 @@ class SavedSnapshotTest {
     void restoresMemberOfNewCluster() throws IOException {
         Path target = temp.resolve("made");
         StateMeta restored = SavedSnapshot.open(file)
-                .restore(target, new SavedSnapshot.Restore(OWNER, MEMBERS, 0, false))
+                .restore(target, false, found -> new SavedSnapshot.Restore(OWNER, MEMBERS, 0))
                 .state();
         try (DataDirectory directory = DataDirectory.open(target)) {
             assertFalse(directory.fresh());

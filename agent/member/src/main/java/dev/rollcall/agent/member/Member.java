@@ -234,6 +234,7 @@ public final class Member {
         installer.start();
         snapshots.start(consensus.snapshots(), cause -> fatal.stop("the snapshots' thread", cause));
         applyLoop.start(proposals);
+        files.peerPort().release();
         return publisher.listen().onSuccess(v -> {
             peers.members(table.peerUrls());
             consensus.start();

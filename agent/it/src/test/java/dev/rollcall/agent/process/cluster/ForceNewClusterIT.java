@@ -9,13 +9,13 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.process.LiveCluster;
 import dev.rollcall.agent.process.LiveCluster.Node;
 import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
+import dev.rollcall.storage.sqlite.RevisionBump;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -53,17 +53,14 @@ class ForceNewClusterIT {
 
             n2.process.kill();
             n3.process.kill();
-            Path before = Files.createDirectory(directory.resolve("before"));
-            copyState(n1.data, before);
             n1.start("new", all);
             cluster.awaitServing(n1);
             assertEquals(clusterId, cluster.status(n1).getHeader().getClusterId());
             assertEquals(List.of(self), ids(cluster, n1));
             assertEquals(KEYS, count(cluster, n1));
+            assertTrue(cluster.status(n1).getHeader().getRevision() > RevisionBump.STEP);
 
-            // Simulates a power loss: the state file does not contain the entry that removes the other members.
             n1.process.kill();
-            copyState(before, n1.data);
             n1.flags = List.of();
             n1.start("new", all);
             cluster.awaitServing(n1);
@@ -88,6 +85,9 @@ class ForceNewClusterIT {
             n2.start("existing", List.of(n1, n2));
             cluster.awaitServing(n2);
             assertEquals(KEYS + 2, count(cluster, n2));
+            assertEquals(
+                    cluster.status(n1).getHeader().getRevision(),
+                    cluster.status(n2).getHeader().getRevision());
 
             n1.process.kill();
             n1.start("new", all);
@@ -128,16 +128,22 @@ class ForceNewClusterIT {
         }
     }
 
-    private static void copyState(Path from, Path to) throws IOException {
-        try (DirectoryStream<Path> old = Files.newDirectoryStream(to, "state-*")) {
-            for (Path file : old) {
-                Files.delete(file);
+    /** The flag is in a file that all voters share. */
+    @Test
+    void flagOnAllMembersLeavesOneClusterAtMost() {
+        try (LiveCluster cluster = new LiveCluster(directory).start()) {
+            List<Node> all = Stream.of("n1", "n2", "n3").map(cluster::node).toList();
+            all.forEach(node -> node.process.kill());
+            for (Node node : all) {
+                node.flags = List.of("--force-new-cluster");
+                node.start("new", all);
             }
-        }
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(from, "state-*")) {
-            for (Path file : files) {
-                Files.copy(file, to.resolve(file.getFileName()));
-            }
+            Await.until(
+                    "two members are refused",
+                    () -> all.stream()
+                                    .filter(node -> node.process.log().contains("start this member without the flag"))
+                                    .count()
+                            >= 2);
         }
     }
 

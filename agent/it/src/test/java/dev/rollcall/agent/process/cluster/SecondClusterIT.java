@@ -3,6 +3,7 @@ package dev.rollcall.agent.process.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LiveCluster;
 import dev.rollcall.agent.process.LiveCluster.Node;
 import dev.rollcall.agent.tls.CertificateAuthority.Use;
@@ -45,6 +46,48 @@ class SecondClusterIT {
             added.awaitLog("ready to serve client requests");
             assertEquals(cluster.list(old, true), cluster.list(added, true));
         }
+    }
+
+    @Test
+    void votersThatWereRestoredAloneDoNotStartWithTheirList(@TempDir Path directory) throws Exception {
+        try (LiveCluster cluster = new LiveCluster(directory).start("n1")) {
+            List<Node> all = List.of(cluster.node("n1"), cluster.node("n2"), cluster.node("n3"));
+            String saved = directory.resolve("saved.db").toString();
+            rollcall("snapshot", "save", saved, "--endpoints=" + all.get(0).client);
+            all.get(0).process.kill();
+            for (Node node : all.subList(0, 2)) {
+                String peer = "--initial-advertise-peer-urls=" + node.peer;
+                rollcall(
+                        "snapshot",
+                        "restore",
+                        saved,
+                        "--replace",
+                        "--name=" + node.name,
+                        "--data-dir=" + node.data,
+                        peer);
+                node.flags = List.of("--voters=3");
+                node.start("new", all);
+                node.awaitLog("restore again on each voter");
+                assertEquals(1, node.process.awaitExit());
+            }
+        }
+    }
+
+    @Test
+    void votersThatWereFoundedAloneDoNotRunBesideEachOther(@TempDir Path directory) {
+        try (LiveCluster cluster = new LiveCluster(directory).start("n1").start("n2")) {
+            List<Node> all = List.of(cluster.node("n1"), cluster.node("n2"), cluster.node("n3"));
+            Node second = all.get(1);
+            second.process.kill();
+            second.start("new", all);
+            second.awaitLog("not starting a second cluster");
+            assertEquals(1, second.process.awaitExit());
+        }
+    }
+
+    private static void rollcall(String... words) throws Exception {
+        AgentProcess.Result result = AgentProcess.command(AgentProcess.currentJar(), words);
+        assertEquals(0, result.exitCode(), result.output());
     }
 
     @Test

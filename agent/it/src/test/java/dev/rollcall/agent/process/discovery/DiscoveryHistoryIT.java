@@ -189,7 +189,8 @@ class DiscoveryHistoryIT {
         voters.forEach(voter -> voter.agent.close());
         long endedNanos = System.nanoTime();
         for (ServiceHost voter : voters) {
-            List<String> command = new ArrayList<>(List.of("snapshot", "restore", snapshot.toString(), "--replace"));
+            List<String> command = new ArrayList<>(
+                    List.of("snapshot", "restore", snapshot.toString(), "--replace", "--bump-revision=0"));
             command.addAll(
                     voter.agent.arguments("--(name|data-dir|initial-(cluster|cluster-token|advertise-peer-urls))=.*"));
             run(command.toArray(String[]::new));

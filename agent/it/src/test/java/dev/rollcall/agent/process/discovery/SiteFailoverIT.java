@@ -183,7 +183,7 @@ class SiteFailoverIT {
         remote.add(external);
         awaitTraffic("the backup of west", remote);
 
-        west.restore();
+        west.restore("--bump-revision=0");
         remote.remove(external);
         addRemoteInstance();
         awaitTraffic("the restore of west", remote);
@@ -196,7 +196,7 @@ class SiteFailoverIT {
         addRemoteInstance();
         awaitTraffic("the backup of east", remote);
 
-        east.restore("--bump-revision=1000000000", "--mark-compacted");
+        east.restore();
         addRemoteInstance();
         awaitTraffic("the restore of east", remote);
         awaitLink("up");

@@ -231,7 +231,7 @@ class EtcdRestoreIT {
         assertFalse(Files.exists(directory.resolve("n")));
         restore.add("--skip-hash-check");
         String output = Program.run(0, restore);
-        assertTrue(output.contains("can lack the last writes") && output.contains("at revision 2"), output);
+        assertTrue(output.contains("can lack the last writes") && output.contains("at revision 1000000002"), output);
     }
 
     @Test

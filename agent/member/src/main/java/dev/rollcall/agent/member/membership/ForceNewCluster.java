@@ -3,8 +3,6 @@ package dev.rollcall.agent.member.membership;
 import dev.rollcall.agent.base.HttpUrl;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.StartException;
-import dev.rollcall.agent.member.peer.ClusterInfoRequest;
-import dev.rollcall.agent.member.peer.PeerTls;
 import dev.rollcall.raft.core.ConfigEntry;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
@@ -12,21 +10,19 @@ import dev.rollcall.raft.core.Membership;
 import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.apply.StateImage;
-import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.member.MemberTable;
 import dev.rollcall.storage.sqlite.DataDirectory;
+import dev.rollcall.storage.sqlite.RevisionBump;
 import dev.rollcall.storage.sqlite.SqliteLog;
 import dev.rollcall.storage.sqlite.SqliteState;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
-import java.net.SocketException;
-import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Every entry of the local log counts as committed, because acknowledged writes may be among those that this member
  * does not know to be committed. One more entry removes the other members. All of it is in the state file before this
- * member connects to a peer.
+ * member connects to a peer. The revision is bumped, because clients may have seen writes that this member lacks.
  */
 final class ForceNewCluster {
     private static final Logger log = LoggerFactory.getLogger(ForceNewCluster.class);
@@ -54,9 +50,15 @@ final class ForceNewCluster {
      * Applies the flag if it is set and was not applied before.
      *
      * @param files log of the directory, not started
-     * @throws StartException if the cluster has a quorum
+     * @param search creates the search for the members of a table
+     * @throws StartException if another member runs
      */
-    static void applyFlag(MemberConfig config, DataDirectory directory, SqliteLog files, long self) {
+    static void applyFlag(
+            MemberConfig config,
+            DataDirectory directory,
+            SqliteLog files,
+            long self,
+            Function<MemberTable, RivalSearch> search) {
         Path marker = directory.path().resolve(MARKER);
         try {
             if (!config.bootstrap().forceNewCluster()) {
@@ -64,7 +66,8 @@ final class ForceNewCluster {
             } else if (Files.exists(marker)) {
                 log.warn("--force-new-cluster: already applied at an earlier start, ignored; remove the flag");
             } else if (!directory.fresh() && !files.isRemoved()) {
-                force(config, directory, files, self);
+                force(config, directory, files, self, search);
+                RevisionBump.apply(directory);
                 Files.createFile(marker);
             }
         } catch (IOException e) {
@@ -72,7 +75,12 @@ final class ForceNewCluster {
         }
     }
 
-    private static void force(MemberConfig config, DataDirectory directory, SqliteLog files, long self) {
+    private static void force(
+            MemberConfig config,
+            DataDirectory directory,
+            SqliteLog files,
+            long self,
+            Function<MemberTable, RivalSearch> search) {
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         try (SqliteState file = SqliteState.open(directory, directory.stateFileName(), files::durableIndex)) {
             StateImage image = file.image();
@@ -82,7 +90,7 @@ final class ForceNewCluster {
             }
             RecoveredLog recovered = files.recover(image.meta());
             requireMember(state.members(), recovered, self);
-            requireNoQuorum(state.members(), self, new PeerTls(config.peerTls(), config.peerAddresses()));
+            requireAlone(state.members(), self, search.apply(state.members()));
             byte[] alone = new ConfigEntry(Membership.of(Set.of(self), Set.of()), new byte[0]).encode();
             Entry last =
                     new Entry(recovered.lastIndex() + 1, recovered.hardState().term() + 1, EntryKind.CONFIG, alone);
@@ -121,33 +129,18 @@ final class ForceNewCluster {
         }
     }
 
-    /** Refuses if the other members have a quorum: two clusters with the same id would accept each other's writes. */
-    private static void requireNoQuorum(MemberTable members, long self, PeerTls tls) {
-        List<MemberRow> voters =
-                members.rows().stream().filter(row -> row.role().votes()).toList();
-        List<MemberRow> running = voters.stream()
-                .filter(row -> row.id() != self && row.peerUrls().stream().anyMatch(url -> isRunning(url, tls)))
+    /** Refuses if another member runs: it may have a quorum, or may have been forced too. */
+    private static void requireAlone(MemberTable members, long self, RivalSearch search) {
+        List<HttpUrl> others = members.rows().stream()
+                .filter(row -> row.id() != self)
+                .flatMap(row -> row.peerUrls().stream())
+                .map(HttpUrl::of)
                 .toList();
-        boolean selfVotes = voters.stream().anyMatch(row -> row.id() == self);
-        if (!running.isEmpty() && running.size() + (selfVotes ? 1 : 0) > voters.size() / 2) {
+        List<HttpUrl> running = search.among(others, cluster -> true);
+        if (!running.isEmpty()) {
             throw new StartException(
-                    "--force-new-cluster is only for a cluster without a quorum, but these members respond: "
-                            + running.stream().map(MemberRow::peerUrls).toList()
+                    "--force-new-cluster is for one member while all others are stopped, but these respond: " + running
                             + "; start this member without the flag, or stop the others first");
-        }
-    }
-
-    /** Whether a member is running at this URL. An error response also counts. */
-    private static boolean isRunning(String url, PeerTls tls) {
-        try {
-            ClusterInfoRequest.send(HttpUrl.of(url), tls);
-            return true;
-        } catch (SocketException | InterruptedIOException | UnknownHostException e) {
-            return false;
-        } catch (ClusterInfoRequest.RefusedException e) {
-            return !(e.getCause() instanceof SocketException || e.getCause() instanceof InterruptedIOException);
-        } catch (IOException e) {
-            return true;
         }
     }
 }

@@ -6,6 +6,7 @@ import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.MemberRemovedException;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.member.peer.ClusterInfo;
+import dev.rollcall.agent.member.peer.PeerPortHolder;
 import dev.rollcall.common.heap.FreeHeap;
 import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.raft.core.Entry;
@@ -18,6 +19,7 @@ import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.apply.StateLimits;
 import dev.rollcall.storage.member.MemberRow;
+import dev.rollcall.storage.member.MemberTable;
 import dev.rollcall.storage.row.StateMeta;
 import dev.rollcall.storage.sqlite.DataDirectory;
 import dev.rollcall.storage.sqlite.MemberIdentity;
@@ -29,6 +31,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param state the state as of the state file, without the log entries after it
  * @param recovered contents of the log
  * @param addresses replacements for addresses that this host has lost
+ * @param peerPort holds the peer port if the start has looked for rivals; to be released before the member listens
  */
 public record MemberFiles(
         DataDirectory directory,
@@ -47,7 +51,8 @@ public record MemberFiles(
         MemberIdentity identity,
         ReplicatedState state,
         RecoveredLog recovered,
-        ReplacedAddresses addresses)
+        ReplacedAddresses addresses,
+        PeerPortHolder peerPort)
         implements AutoCloseable {
     /**
      * Opens or creates the data directory.
@@ -67,13 +72,19 @@ public record MemberFiles(
         directory.space().limitPending(HeapShares.ofThisProcess().unflushedBytes());
         @Nullable SqliteLog log = null;
         @Nullable SqliteState file = null;
+        PeerPortHolder port = new PeerPortHolder();
         try {
             log = directory.fresh() ? createLog(config, directory, joined) : SqliteLog.open(directory);
             MemberIdentity identity = log.identity();
             if (identity == null) {
                 throw new StartException(directory.path() + " has a log without a member id");
             }
-            ForceNewCluster.applyFlag(config, directory, log, identity.memberId());
+            Function<MemberTable, RivalSearch> search = members ->
+                    new RivalSearch(new MemberAddress(config, members, identity.memberId(), addresses), port);
+            ForceNewCluster.applyFlag(config, directory, log, identity.memberId(), search);
+            if (config.bootstrap().forceNewCluster()) {
+                log = SqliteLog.open(directory); // the log has a new beginning
+            }
             file = SqliteState.open(directory, directory.stateFileName(), log::durableIndex);
             StateImage image = file.image();
             StateMeta inFile = image.meta();
@@ -86,11 +97,13 @@ public record MemberFiles(
                 state.bootstrap(firstMembers(config, log));
             }
             RecoveredLog recovered = log.recover(inFile);
-            MemberFiles files =
-                    new MemberFiles(directory, log, new AtomicReference<>(file), identity, state, recovered, addresses);
+            MemberFiles files = new MemberFiles(
+                    directory, log, new AtomicReference<>(file), identity, state, recovered, addresses, port);
             files.checkOwner(config);
+            files.checkPeers(config, search.apply(state.members()));
             return files;
         } catch (RuntimeException e) {
+            port.release();
             if (file != null) {
                 file.close();
             }
@@ -160,6 +173,23 @@ public record MemberFiles(
         }
     }
 
+    /** The member table counts only if it has this member, and the log has no later change of it. */
+    private void checkPeers(MemberConfig config, RivalSearch search) {
+        boolean changing = recovered.tail().stream()
+                .anyMatch(entry -> entry.kind() == EntryKind.CONFIG && entry.index() > state.applied());
+        if (changing || state.members().get(identity.memberId()) == null) {
+            return;
+        }
+        // The log of a restored store begins after the snapshot's entry, and gets its first entry from a leader.
+        boolean justRestored = state.applied() > 0
+                && recovered.lastIndex() == state.applied()
+                && recovered.tail().isEmpty()
+                && state.members().removed().isEmpty()
+                && state.members().rows().stream().noneMatch(MemberRow::started);
+        new ListedPeers(config, log.initialMembers(), state.members())
+                .check(justRestored, peers -> search.among(peers, other -> other.clusterId() != identity.clusterId()));
+    }
+
     /** Whether a log entry that is not applied yet moves the member to these URLs. */
     private boolean isMovedTo(List<String> urls) {
         for (Entry entry : recovered.tail()) {
@@ -187,6 +217,7 @@ public record MemberFiles(
 
     @Override
     public void close() {
+        peerPort.release();
         log.close();
         file().close();
         directory.close();

@@ -1,0 +1,53 @@
+package dev.rollcall.agent;
+
+import dev.rollcall.agent.config.flags.RestoreFlags;
+import dev.rollcall.agent.member.membership.InitialCluster;
+import dev.rollcall.storage.etcd.EtcdSnapshot;
+import dev.rollcall.storage.sqlite.RevisionBump;
+import dev.rollcall.storage.sqlite.SavedSnapshot;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Chooses the cluster and the revision of a restore. Members that get different results refuse each other. */
+record RestorePlan(RestoreFlags member, SavedSnapshot snapshot, Bump bump) implements SavedSnapshot.Planner {
+    /**
+     * The flags that change the revision.
+     *
+     * @param amount null for the default
+     * @param compacted whether the default applies to every snapshot
+     */
+    record Bump(@Nullable Long amount, boolean compacted) {}
+
+    @Override
+    public SavedSnapshot.Restore plan(SavedSnapshot.Found found) throws IOException {
+        if (found.members() > 1 && !member.membersGiven()) {
+            throw new IOException("the snapshot is of a cluster with " + found.members()
+                    + " members, and each would become a cluster of its own: add the --initial-cluster with which the"
+                    + " voters start, or --initial-cluster " + member.name() + "="
+                    + member.bootstrap().initialAdvertisePeerUrls().get(0) + " for a cluster of one");
+        }
+        long amount = amount(found);
+        InitialCluster cluster = InitialCluster.restored(member.name(), member.bootstrap(), snapshot.hash(), amount);
+        return new SavedSnapshot.Restore(cluster.identity(), cluster.members(), amount);
+    }
+
+    private long amount(SavedSnapshot.Found found) throws IOException {
+        long enough = RevisionBump.above(found.revision(), found.replacedRevision());
+        Long given = bump.amount();
+        if (given == null) {
+            return bump.compacted() || !isMigration(found) ? enough : 0;
+        }
+        if (given > 0 && found.revision() + given <= found.replacedRevision()) {
+            throw new IOException("--bump-revision " + given + " stays below revision " + found.replacedRevision()
+                    + " of the store in " + member.dataDir() + ", so watchers would miss changes: use --bump-revision "
+                    + enough + " on all members");
+        }
+        return given;
+    }
+
+    /** A move from etcd loses no write, so its watches continue. A file without a hash can lack the last writes. */
+    private boolean isMigration(SavedSnapshot.Found found) {
+        EtcdSnapshot etcd = snapshot.etcd();
+        return etcd != null && etcd.hasHash() && found.replacedRevision() == 0;
+    }
+}
