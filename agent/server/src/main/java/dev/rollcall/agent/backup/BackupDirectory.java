@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -136,16 +137,25 @@ final class BackupDirectory {
 
     /**
      * Deletes all but the newest backups. Keeps those of a later time or revision than the one just written, so that neither a
-     * wrong clock nor a store that was emptied by mistake displaces them.
+     * wrong clock nor a store that was emptied by mistake displaces them. A backup ahead of the schedule replaces the
+     * previous one if that was ahead of it too, so that a series of them does not displace the scheduled ones.
      */
-    void prune(Backup written, int keep) throws IOException {
-        List<Backup> earlier = newestFirst(written.time()).stream()
-                .filter(backup -> backup.revision() <= written.revision())
-                .skip(keep)
-                .toList();
-        for (Backup backup : earlier) {
+    void prune(Backup written, int keep, Duration interval) throws IOException {
+        List<Backup> backups = new ArrayList<>(newestFirst(written.time()));
+        backups.removeIf(backup -> backup.revision() > written.revision());
+        if (backups.size() > 2
+                && isEarly(backups.get(0), backups.get(1), interval)
+                && isEarly(backups.get(1), backups.get(2), interval)) {
+            Files.deleteIfExists(backups.remove(1).file());
+        }
+        for (Backup backup : backups.stream().skip(keep).toList()) {
             Files.deleteIfExists(backup.file());
         }
+    }
+
+    /** Names have whole seconds. */
+    private static boolean isEarly(Backup backup, Backup previous, Duration interval) {
+        return Duration.between(previous.time(), backup.time()).toSeconds() < interval.toSeconds();
     }
 
     private List<Backup> newestFirst(Instant until) throws IOException {

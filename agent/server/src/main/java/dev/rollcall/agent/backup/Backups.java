@@ -4,6 +4,9 @@ import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.agent.member.Member;
 import dev.rollcall.agent.member.api.StateSnapshots;
 import dev.rollcall.common.file.ProcessUser;
+import dev.rollcall.storage.auth.AuthState;
+import dev.rollcall.storage.etcd.Progress;
+import dev.rollcall.storage.sqlite.SavedSnapshot;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.time.Duration;
@@ -16,7 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves a backup of this member's store whenever the last good one is an interval old. It reads the store in this process, so it
+ * Saves a backup of this member's store whenever the last good one is an interval old, or has other users, roles or tokens than
+ * the store: a restore would undo a revocation, or turn authentication off. It reads the store in this process, so it
  * needs neither a user nor a certificate. It has a thread of its own, because a network file system can block for ever.
  */
 public final class Backups {
@@ -35,6 +39,9 @@ public final class Backups {
     private final Thread thread = new Thread(this::run, "backup");
     private final AtomicInteger failures = new AtomicInteger();
     private volatile @Nullable Instant lastGood;
+    /** Users, roles and tokens in the last good backup, or an earlier state; null if they are unknown. */
+    private volatile @Nullable AuthState savedAuth;
+
     private volatile boolean stopped;
 
     /** @param name name of the member */
@@ -49,6 +56,8 @@ public final class Backups {
         double intervalSeconds = config.interval().toMillis() / 1e3;
         metrics.gauge("rollcall_backup_interval_seconds", () -> intervalSeconds)
                 .help("Configured time between two backups.");
+        metrics.gauge("rollcall_backup_outdated", () -> lastGood != null && hasAuthChanged() ? 1 : 0)
+                .help("1 if users, roles or tokens have changed since the last good backup.");
         metrics.gauge("rollcall_backup_failures", failures::get)
                 .help("Attempts that have failed since the last good backup.");
     }
@@ -78,7 +87,10 @@ public final class Backups {
     private void run() {
         try {
             BackupDirectory.Backup found = directory.lastGood(Instant.now());
-            lastGood = found == null ? null : found.time();
+            if (found != null) {
+                savedAuth = authOf(found);
+                lastGood = found.time();
+            }
         } catch (IOException e) {
             log.warn("backup: cannot list {}: {}", config.directory(), reason(e));
         }
@@ -92,14 +104,31 @@ public final class Backups {
         }
     }
 
+    private static @Nullable AuthState authOf(BackupDirectory.Backup backup) {
+        try {
+            return SavedSnapshot.open(backup.file(), false, Progress.NONE).auth();
+        } catch (IOException e) {
+            log.warn("backup: {}", e.getMessage());
+            return null;
+        }
+    }
+
+    private boolean hasAuthChanged() {
+        AuthState saved = savedAuth;
+        return saved == null || !saved.hasContentOf(member.state().auth().state());
+    }
+
     /** A backup is also due after the clock was set back by an interval. */
     private boolean isDue() {
         Instant last = lastGood;
-        return last == null || Duration.between(last, Instant.now()).abs().compareTo(config.interval()) >= 0;
+        return last == null
+                || hasAuthChanged()
+                || Duration.between(last, Instant.now()).abs().compareTo(config.interval()) >= 0;
     }
 
     /** Returns the milliseconds to wait afterwards. */
     private long attempt() throws InterruptedException {
+        AuthState auth = member.state().auth().state();
         BackupDirectory.Backup backup;
         try {
             backup = save();
@@ -116,15 +145,18 @@ public final class Backups {
             }
             return retryMs;
         }
+        savedAuth = auth;
         lastGood = backup.time();
         failures.set(0);
         log.info("backup: saved and verified {}", backup.file());
         try {
-            directory.prune(backup, config.keep());
+            directory.prune(backup, config.keep(), config.interval());
         } catch (IOException e) {
             log.warn("backup: cannot delete old backups in {}: {}", config.directory(), reason(e));
         }
-        return POLL_MS;
+        // A series of changes must leave the disk idle for half of the time.
+        long tookMs = Duration.between(backup.time(), Instant.now()).toMillis();
+        return Math.max(POLL_MS, Math.min(tookMs, config.interval().toMillis() - tookMs));
     }
 
     private BackupDirectory.Backup save() throws IOException, ExecutionException, InterruptedException {

@@ -9,10 +9,12 @@ import dev.rollcall.agent.member.api.StateSnapshots;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -44,9 +46,24 @@ class BackupDirectoryTest {
         kept.add(link);
 
         new BackupDirectory(directory, "n1", 0xab)
-                .prune(new BackupDirectory.Backup(directory.resolve(NEWEST), NOW, 50), 2);
+                .prune(new BackupDirectory.Backup(directory.resolve(NEWEST), NOW, 50), 2, Duration.ofHours(1));
 
         assertEquals(kept, Set.of(directory.toFile().list()));
+    }
+
+    @Test
+    void seriesOfEarlyBackupsDisplacesOneScheduledBackup(@TempDir Path directory) throws IOException {
+        BackupDirectory backups = new BackupDirectory(directory, "n1", 0xab);
+        for (String time : List.of("010000", "020000", "030000", "030001", "030002", "030003", "031000")) {
+            Path file = Files.createFile(directory.resolve("rollcall-n1-ab-20260304T" + time + "Z-r5.db"));
+            backups.prune(new BackupDirectory.Backup(file, NOW, 5), 3, Duration.ofHours(1));
+        }
+        assertEquals(
+                List.of("020000", "030000", "031000"),
+                Stream.of(directory.toFile().list())
+                        .map(name -> name.replaceAll(".*T|Z.*", ""))
+                        .sorted()
+                        .toList());
     }
 
     @Test

@@ -1,6 +1,8 @@
 package dev.rollcall.agent.cli.doctor;
 
+import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
+import dev.rollcall.agent.client.Endpoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,14 +39,28 @@ final class BackupChecks {
                 String action =
                         "see the lines with 'backup:' in its log: it needs write permission and free space in its --backup-dir";
                 findings.add(new Finding(state + ", and its last attempt has failed", action));
+            } else if (metrics.value("rollcall_backup_outdated") > 0) {
+                String action = "wait for the next one, which is due; a restore of this one would undo that change";
+                findings.add(new Finding(state + ", and users, roles or tokens have changed since", action));
             } else if (waitedSeconds > GRACE_SECONDS) {
                 String action = "check that it follows a leader, and that the disk of its --backup-dir responds";
                 findings.add(new Finding(state + ", and the next one is overdue", action));
             }
         }
-        return newest == null
-                ? CheckOutcome.skipped("backups", "no member that responds has --backup-dir")
-                : CheckOutcome.of("backups", newest, findings);
+        if (newest != null) {
+            return CheckOutcome.of("backups", newest, findings);
+        }
+        String none = "no member that responds has --backup-dir";
+        return servesOtherHosts(report)
+                ? CheckOutcome.warning("backups", new Finding(none, "start the voters with --backup-dir"))
+                : CheckOutcome.skipped("backups", none);
+    }
+
+    private static boolean servesOtherHosts(ClusterReport report) {
+        return report.members().stream()
+                .filter(ListedMember::responds)
+                .flatMap(member -> member.clientUrls().stream())
+                .anyMatch(url -> !HostAddress.isLoopback(Endpoint.parse(url).host()));
     }
 
     private static String duration(double seconds) {

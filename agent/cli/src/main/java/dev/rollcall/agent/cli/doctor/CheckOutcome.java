@@ -10,8 +10,9 @@ import java.util.Set;
  * @param summary what is well, or why the check was skipped; empty if there are findings
  * @param skipped whether there was not enough information
  * @param findings what needs action
+ * @param advisory whether the findings are only warnings, although others of this check are problems
  */
-public record CheckOutcome(String name, String summary, boolean skipped, List<Finding> findings) {
+public record CheckOutcome(String name, String summary, boolean skipped, List<Finding> findings, boolean advisory) {
     static final String REQUESTS = "requests";
     static final String SITES = "sites";
 
@@ -32,7 +33,8 @@ public record CheckOutcome(String name, String summary, boolean skipped, List<Fi
 
     /** Whether the findings of this check are problems, and not only warnings. */
     public boolean isDecisive() {
-        return !Set.of(REQUESTS, SITES, RULES, STALLS, ELECTIONS, FLAPPING).contains(name);
+        return !advisory
+                && !Set.of(REQUESTS, SITES, RULES, STALLS, ELECTIONS, FLAPPING).contains(name);
     }
 
     /** Whether there is a problem that can pass by itself within seconds, such as an election. */
@@ -42,10 +44,14 @@ public record CheckOutcome(String name, String summary, boolean skipped, List<Fi
 
     /** @param summary for a check without findings */
     static CheckOutcome of(String name, String summary, List<Finding> findings) {
-        return new CheckOutcome(name, findings.isEmpty() ? summary : "", false, List.copyOf(findings));
+        return new CheckOutcome(name, findings.isEmpty() ? summary : "", false, List.copyOf(findings), false);
+    }
+
+    static CheckOutcome warning(String name, Finding finding) {
+        return new CheckOutcome(name, "", false, List.of(finding), true);
     }
 
     static CheckOutcome skipped(String name, String reason) {
-        return new CheckOutcome(name, reason, true, List.of());
+        return new CheckOutcome(name, reason, true, List.of(), false);
     }
 }

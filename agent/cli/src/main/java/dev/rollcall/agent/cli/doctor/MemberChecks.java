@@ -167,8 +167,8 @@ final class MemberChecks {
         return type.equals("NOSPACE")
                 ? new Finding(
                         member + " has no space left, so all members refuse new data",
-                        "free disk space there, and the alarm ends; if the store has reached its quota: 'etcdctl compact',"
-                                + " 'etcdctl defrag' and 'etcdctl alarm disarm'")
+                        "free disk space there or, if the store has reached its quota, delete keys and run 'etcdctl compact';"
+                                + " the alarm then ends by itself")
                 : new Finding(member + " has raised the alarm " + type, DataComparison.advice(report));
     }
 
@@ -182,13 +182,11 @@ final class MemberChecks {
                     "space", lacksDetails(report) ? "release 8a8d120 does not list it" : "no member responds");
         }
         ListedMember.StoreSize store = largest.store();
-        if (store.quotaBytes() > 0 && store.bytes() > FULL * store.quotaBytes()) {
+        if (store.quotaBytes() > 0 && store.inUseBytes() > FULL * store.quotaBytes()) {
             findings.add(new Finding(
-                    "the store of " + largest.label() + " has " + size(store.bytes()) + " of at most "
+                    "the store of " + largest.label() + " has " + size(store.inUseBytes()) + " of at most "
                             + size(store.quotaBytes()) + ", then writes are refused",
-                    store.inUseBytes() < FULL * store.bytes()
-                            ? "run 'etcdctl defrag --cluster': " + size(store.inUseBytes()) + " are in use"
-                            : "delete keys that are not needed, or raise --quota-backend-bytes on all members"));
+                    "delete keys that are not needed, or raise --quota-backend-bytes on all members"));
         }
         report.agents().forEach((name, agent) -> {
             MetricSamples metrics = agent.metrics();

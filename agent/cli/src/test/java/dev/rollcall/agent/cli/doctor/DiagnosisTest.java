@@ -60,6 +60,8 @@ class DiagnosisTest {
         }
         metricsOf(1).put("etcd_network_active_peers{Local=\"a1\",Remote=\"a2\"}", "1");
         metricsOf(1).put("etcd_network_active_peers{Local=\"a1\",Remote=\"a3\"}", "1");
+        metricsOf(1).put("rollcall_backup_age_seconds", "60");
+        metricsOf(1).put("rollcall_backup_interval_seconds", "3600");
     }
 
     private void addMember(int i) {
@@ -334,8 +336,6 @@ class DiagnosisTest {
 
     @Test
     void healthyClusterHasNoProblems() {
-        metricsOf(1).put("rollcall_backup_age_seconds", "60");
-        metricsOf(1).put("rollcall_backup_interval_seconds", "3600");
         List<CheckOutcome> checks = diagnose();
         assertEquals(List.of(), problems());
         assertEquals(
@@ -608,10 +608,10 @@ class DiagnosisTest {
     void fullStore() {
         member(2).put("dbSize", 1800L << 20).put("dbSizeInUse", 1700L << 20);
         assertContains(
-                "the store of n2 has 1800 MiB of at most 2048 MiB, then writes are refused -> delete keys",
+                "the store of n2 has 1700 MiB of at most 2048 MiB, then writes are refused -> delete keys",
                 onlyProblem("space"));
         member(2).put("dbSizeInUse", 100L << 20);
-        assertContains("run 'etcdctl defrag --cluster': 100 MiB are in use", onlyProblem("space"));
+        assertEquals(List.of(), problems(), "writes reuse the free pages");
     }
 
     @Test
@@ -932,7 +932,9 @@ class DiagnosisTest {
 
     @Test
     void backups() {
-        assertContains("no member that responds has --backup-dir", diagnose().toString());
+        metricsOf(1).remove("rollcall_backup_age_seconds");
+        assertContains("no member that responds has --backup-dir -> start", onlyProblem("backups"));
+        assertFalse(fails(), "it is a warning");
         metricsOf(2).put("rollcall_backup_interval_seconds", "3600");
         metricsOf(2).put("rollcall_backup_age_seconds", "Infinity");
         metricsOf(2).put("process_start_time_seconds", Long.toString(NOW.getEpochSecond() - 5));
@@ -941,6 +943,9 @@ class DiagnosisTest {
         assertContains("n2 has no backup yet, and the next one is overdue", onlyProblem("backups"));
         metricsOf(2).put("rollcall_backup_age_seconds", "3700");
         assertEquals(List.of(), problems(), "the next backup is running");
+        metricsOf(2).put("rollcall_backup_outdated", "1");
+        assertContains("users, roles or tokens have changed since", onlyProblem("backups"));
+        metricsOf(2).put("rollcall_backup_outdated", "0");
         metricsOf(2).put("rollcall_backup_failures", "1");
         assertContains("backup of n2 is 61 min old, and its last attempt has failed -> see", onlyProblem("backups"));
         metricsOf(2).put("rollcall_backup_failures", "0");

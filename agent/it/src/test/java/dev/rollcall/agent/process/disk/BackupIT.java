@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BackupIT {
     private static final String AGE = "rollcall_backup_age_seconds";
     private static final String FAILURES = "rollcall_backup_failures";
+    private static final String OUTDATED = "rollcall_backup_outdated";
     private static final String ROOT = "--user=root:" + AuthIT.ROOT_PASSWORD;
 
     @Test
@@ -78,6 +79,31 @@ class BackupIT {
             assertEquals(
                     "color\nblue\n",
                     rollcall("kv", "get", "color", ROOT, "--endpoints=127.0.0.1:" + agent.clientPort()));
+        }
+    }
+
+    @Test
+    void changeOfUsersMakesBackupDueAlsoAcrossRestart(@TempDir Path directory) throws Exception {
+        Path backups = directory.resolve("backups");
+        try (AgentProcess agent = AgentProcess.singleVoter("n1", directory).withArguments("--backup-dir=" + backups)) {
+            agent.start();
+            AgentMonitor monitor = new AgentMonitor(agent.clientPort());
+            String url = "http://127.0.0.1:" + agent.clientPort();
+            monitor.awaitReady();
+            Await.until("there is a backup", () -> Double.isFinite(monitor.metric(AGE)));
+            AuthIT.enable(url);
+            Await.until("the users are saved", () -> agent.log().split("saved and verified", -1).length > 2);
+            monitor.awaitZero(OUTDATED);
+
+            Path aside = Files.move(backups, directory.resolve("aside"));
+            Files.createFile(backups);
+            rollcall("token", "create", "root", ROOT, "--endpoints=" + url);
+            assertEquals(1, monitor.metric(OUTDATED));
+            assertEquals(0, agent.terminate());
+            Files.delete(backups);
+            List<Path> before = files(Files.move(aside, backups));
+            agent.start();
+            Await.until("the token is saved", () -> !before.containsAll(files(backups)));
         }
     }
 
