@@ -24,11 +24,11 @@ def _seconds_while(stage: Stage, condition: Callable[[set[str]], bool]) -> float
     return sum(max(0, end - max(start, stage.began_at)) for start, end, listed in stage.poller.periods() if condition(listed))
 
 
-def unlisted(*names: str, allowed: bool) -> Figure:
+def unlisted(*names: str) -> Figure:
     """Measures for how long the lists since the first event have lacked an instance that serves throughout."""
     def read(stage: Stage) -> Reading:
         seconds = _seconds_while(stage, lambda listed: not listed.issuperset(names))
-        return Reading(f"a serving instance is unlisted for {seconds:.1f} s", allowed or not seconds)
+        return Reading(f"a serving instance is unlisted for {seconds:.1f} s", not seconds)
 
     return read
 

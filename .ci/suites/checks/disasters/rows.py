@@ -162,7 +162,7 @@ envoy_row = partial(Row, seconds=None, clients=("envoy",), consul=False)
 SMALL = Layout([GATEWAY, A, replace(B, voter=True), C])
 QUORUM = Layout([GATEWAY, V1, V2, V3, A, B])
 PROTECT = "protect web --below 50%"
-B_STAYS = (figures.unlisted(B.name, allowed=False),)
+B_STAYS = (figures.unlisted(B.name),)
 
 
 def small(*commands: str, **fields: Any) -> Layout:
@@ -224,8 +224,6 @@ VOTERS = [
     store_holds("one-way", "the leader sends, but receives nothing", voters.deafen_leader),
     store_holds("two-voters", "the leader and one follower are cut off from each other", voters.cut_leader_from_follower),
     store_holds("starved", "the leader runs 6 % of the time", voters.starve_leader),
-    # Protection does not cover two instances, so the reader can list the new store before both have registered again.
-    replace(store_holds("wiped", "all voters restart with empty disks", voters.wipe), also=(figures.unlisted(B.name, allowed=True),)),
     list_row("clocks", "clocks jump by two days in both directions; then they swap, and the agent of one of two is killed",
              replace(QUORUM, preload=devices.CLOCK), reverse_clocks_and_kill, {B.name}, seconds=TTL + 1,
              prelude=lambda stage: voters.shift_clocks(stage, 1), also=B_STAYS),

@@ -2,7 +2,6 @@
 
 import contextlib
 import re
-import shutil
 import time
 from collections.abc import Callable
 
@@ -103,14 +102,6 @@ def stall_each_leader(stage: Stage) -> None:
             _pause(_elected(stage), 2.5, 8)
 
     stage.repeat(stall)
-
-
-def wipe(stage: Stage) -> None:
-    for host in everyone(stage):
-        host.kill("agent")
-        shutil.rmtree(devices.data_directory(host))
-    for host in everyone(stage):
-        stage.agents.start(stage.agents.layout.node(host.name))
 
 
 def shift_clocks(stage: Stage, direction: int) -> None:

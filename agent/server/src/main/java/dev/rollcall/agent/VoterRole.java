@@ -18,6 +18,7 @@ import dev.rollcall.agent.member.etcd.common.EtcdLimits;
 import dev.rollcall.agent.member.etcd.common.MemberComponents;
 import dev.rollcall.agent.member.etcd.common.OpenStreams;
 import dev.rollcall.agent.member.etcd.common.StoreViews;
+import dev.rollcall.agent.member.membership.LastStart;
 import dev.rollcall.agent.member.membership.ReplacedAddresses;
 import dev.rollcall.agent.member.membership.StartupProgress;
 import dev.rollcall.agent.member.metrics.MemberEvents;
@@ -85,6 +86,7 @@ final class VoterRole implements AgentRole {
                 Fatal.halt(() -> ProcessLog.halt(1)),
                 events(metrics, exitRemoved),
                 recovery);
+        new LastStart(config.member(), System.getenv()).save();
         this.backend = new MemberBackend(
                 vertx,
                 new MemberComponents(

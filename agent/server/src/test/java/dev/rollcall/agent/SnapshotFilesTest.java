@@ -7,8 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.member.membership.MemberFiles;
-import dev.rollcall.storage.apply.ReplicatedState;
+import dev.rollcall.storage.apply.StateBatch;
 import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
@@ -31,7 +30,6 @@ import java.util.Arrays;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.LongStream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -129,16 +127,21 @@ class SnapshotFilesTest {
     private static void publishMembers(Path data, int count) {
         try (DataDirectory directory = DataDirectory.open(data);
                 SqliteState file = SqliteState.open(directory, directory.stateFileName(), () -> 0)) {
-            List<MemberRow> members = LongStream.rangeClosed(1, count)
-                    .mapToObj(id -> new MemberRow(id, "n" + id, MemberRole.VOTER, List.of("http://n:" + id), List.of()))
-                    .toList();
             StateImage image = file.image();
-            List<MemberRow> rows = new ArrayList<>(members);
+            List<MemberRow> rows = new ArrayList<>();
             image.members().forEach(old -> rows.add(MemberRow.removed(old.id())));
-            ReplicatedState state = ReplicatedState.recover(image, file, MemberFiles.stateLimits());
+            for (long id = 1; id <= count; id++) {
+                rows.add(new MemberRow(id, "n" + id, MemberRole.VOTER, List.of("http://n:" + id), List.of()));
+            }
             file.start(flushed -> {}, failure -> {});
-            state.bootstrap(rows);
-            file.submit(state.seal());
+            file.submit(new StateBatch(
+                    1,
+                    image.meta(),
+                    new StateBatch.Changes<>(List.of(), new long[0]),
+                    new StateBatch.Changes<>(List.of(), new long[0]),
+                    new StateBatch.Alarms(List.of(), List.of()),
+                    rows,
+                    List.of()));
         }
     }
 

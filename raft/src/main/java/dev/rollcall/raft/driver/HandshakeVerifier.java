@@ -44,7 +44,8 @@ public final class HandshakeVerifier {
         }
         if (identity.cluster() != self.cluster()) {
             return refused(peer + " belongs to cluster " + hex(identity.cluster()) + ", this member to "
-                    + hex(self.cluster()) + ": check --initial-cluster and --initial-cluster-token on both");
+                    + hex(self.cluster()) + ": check --initial-cluster and --initial-cluster-token on both;"
+                    + " after a restore, both need the same snapshot and --bump-revision");
         }
         if (identity.to() != self.member()) {
             return refused(peer + " expects member " + hex(identity.to()) + " at this address, but this is member "

@@ -127,6 +127,8 @@ public final class AgentProcess implements AutoCloseable {
     public void start() {
         List<String> command = new ArrayList<>(wrapper);
         Map<String, String> variables = new HashMap<>(environment);
+        variables.putIfAbsent(
+                "XDG_STATE_HOME", directory.toAbsolutePath().resolve(".state").toString());
         if (isNative(Path.of(jar)) && !onJvm) {
             command.addAll(List.of(NativeExecutable.path().toString(), "agent"));
             variables.putIfAbsent("ROLLCALL_JAVA_OPTS", NativeExecutable.withEqualHeap(String.join(" ", jvm)));

@@ -43,6 +43,11 @@ record LocalMemberInfo(
     }
 
     @Override
+    public boolean isFounded() {
+        return store.isFounded();
+    }
+
+    @Override
     public long memberId() {
         return files.identity().memberId();
     }

@@ -23,7 +23,9 @@ import dev.rollcall.agent.member.consensus.ResponseMemory;
 import dev.rollcall.agent.member.disk.LocalStateSnapshots;
 import dev.rollcall.agent.member.disk.LogTruncation;
 import dev.rollcall.agent.member.disk.NoSpaceAlarm;
+import dev.rollcall.agent.member.disk.QuotaRecovery;
 import dev.rollcall.agent.member.disk.SnapshotInstaller;
+import dev.rollcall.agent.member.etcd.common.StoreViews;
 import dev.rollcall.agent.member.lease.LeaderLeases;
 import dev.rollcall.agent.member.lease.LeaseRouter;
 import dev.rollcall.agent.member.membership.LocalMemberTable;
@@ -107,6 +109,7 @@ public final class Member {
     private final LocalMemberInfo info;
     private final AppliedProgress progress;
     private final NoSpaceAlarm spaceAlarm;
+    private final QuotaRecovery quotaRecovery;
     private final Autopilot autopilot;
     private final MemberPublisher publisher;
     private final Fatal fatal;
@@ -152,7 +155,7 @@ public final class Member {
                 runtime, state, installer, consensus, leases, responseMemory, this::membersChanged, events, fatal);
         this.info = new LocalMemberInfo(
                 files,
-                new StoreIdentity(files),
+                new StoreIdentity(files, config.bootstrap().token()),
                 consensus,
                 applyLoop,
                 snapshots,
@@ -178,6 +181,13 @@ public final class Member {
         this.autopilot = new Autopilot(vertx, config, consensus::status, state, proposals::changeMembers);
         this.publisher = new MemberPublisher(vertx, address, peers, reads, proposals);
         this.spaceAlarm = new NoSpaceAlarm(vertx, files.directory().space(), state.alarms(), self, proposals);
+        this.quotaRecovery = new QuotaRecovery(
+                info,
+                state.alarms(),
+                StoreViews.of(state)::indexBytes,
+                config.limits().maxRequestBytes(),
+                copies(),
+                proposals);
         ChangeChecks checks = new ChangeChecks(
                 self,
                 state.members(),
@@ -240,6 +250,7 @@ public final class Member {
             consensus.start();
             publisher.start();
             spaceAlarm.start();
+            quotaRecovery.start(vertx);
             autopilot.start();
             progress.start(applyLoop, state());
         });
@@ -352,6 +363,7 @@ public final class Member {
         autopilot.stop();
         publisher.stop();
         spaceAlarm.stop();
+        quotaRecovery.stop(vertx);
         progress.stop();
         transferLeadership();
         peers.close();

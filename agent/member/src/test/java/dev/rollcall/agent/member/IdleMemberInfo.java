@@ -60,6 +60,11 @@ public class IdleMemberInfo implements MemberInfo {
     }
 
     @Override
+    public boolean isFounded() {
+        return false;
+    }
+
+    @Override
     public long storeId() {
         return 0;
     }

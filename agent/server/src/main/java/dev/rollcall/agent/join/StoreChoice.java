@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Chooses the store that a client agent follows if its endpoints belong to several. Has no clock and no I/O.
  *
  * <p>A store that has data and a leader replaces one that no longer responds, because that is what a restore looks like. A
- * store that is empty, was founded again or has run beside the followed one does not, unless {@code --join} names no other.
+ * store that has run beside the followed one does not, unless {@code --join} names no other. A newly founded store never does:
+ * it has no users and no rules, and is what a voter without its data directory starts.
  */
 final class StoreChoice {
     /** Stores that had a leader at the same time as the followed one. */
@@ -56,8 +57,12 @@ final class StoreChoice {
      * @param complete whether all endpoints of {@code --join} are accounted for
      */
     StoreView choose(List<StoreView> views, boolean complete) {
+        boolean responds = followed != null && views.stream().anyMatch(view -> isFollowed(view) && !isNew(view));
         List<StoreView> candidates = new ArrayList<>(views);
-        if (followed != null && !complete && views.stream().noneMatch(this::isFollowed)) {
+        if (settled || !responds) {
+            candidates.removeIf(this::isNew);
+        }
+        if (followed != null && !responds && (!complete || candidates.isEmpty())) {
             candidates.add(followed.withoutLeader());
         }
         StoreView best = Collections.max(
@@ -79,6 +84,11 @@ final class StoreChoice {
             }
         }
         return best;
+    }
+
+    /** Whether a view shows a store that was founded in place of the followed one. */
+    boolean isNew(StoreView view) {
+        return followed != null && view.isNewSince(followed) && !followed.repeatsFoundingOf(view);
     }
 
     private boolean isFollowed(StoreView view) {

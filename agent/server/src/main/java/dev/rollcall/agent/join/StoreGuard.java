@@ -86,9 +86,17 @@ public final class StoreGuard implements Admission {
             return Future.succeededFuture();
         }
         return survey(view)
-                .compose(chosen -> chosen.isSameCluster(view)
+                .compose(chosen -> isOf(chosen, view)
                         ? Future.succeededFuture()
-                        : Future.failedFuture("belongs to another store than " + chosen.endpoint()));
+                        : Future.failedFuture(
+                                choice.isNew(view)
+                                        ? "belongs to another store, which is newly founded: restart this agent to use it"
+                                        : "belongs to another store than " + chosen.endpoint()));
+    }
+
+    /** An etcd that is founded again has the same ids. */
+    private boolean isOf(StoreView chosen, StoreView view) {
+        return chosen.isSameCluster(view) && !choice.isNew(view);
     }
 
     private boolean coversJoin(StoreView view) {
@@ -149,7 +157,7 @@ public final class StoreGuard implements Admission {
         boolean complete = views.stream().map(StoreView::endpoint).toList().containsAll(join);
         StoreView chosen = choice.choose(views, complete);
         List<StoreView> others =
-                views.stream().filter(view -> !view.isSameCluster(chosen)).toList();
+                views.stream().filter(view -> !isOf(chosen, view)).toList();
         if (before != null && !chosen.isSameCluster(before)) {
             log.warn("following the store at {} instead of the one that was at {}", chosen, before);
             confirmed.clear();
@@ -168,6 +176,15 @@ public final class StoreGuard implements Admission {
         reported = endpoints;
         if (others.isEmpty()) {
             log.info("all endpoints that respond belong to one store again");
+            return;
+        }
+        if (!responds && others.stream().allMatch(choice::isNew)) {
+            log.warn(
+                    "the store at {} is newly founded: this agent keeps its lists and waits for the one that was at {}."
+                            + " Start the voters with their data directories, or restore a backup; to use the new store,"
+                            + " restart this agent",
+                    others.stream().map(StoreView::toString).collect(Collectors.joining(", ")),
+                    chosen);
             return;
         }
         log.warn(

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.join;
 
 import dev.rollcall.agent.base.Requests;
+import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.agent.base.store.StoreIds;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
@@ -58,19 +59,21 @@ record StoreView(Endpoint endpoint, StatusResponse status, List<Member> members)
         return members.stream().map(Member::getID).collect(Collectors.toSet());
     }
 
-    /**
-     * Whether both belong to one cluster. Member ids depend on addresses, so two clusters with the same members cannot run
-     * at the same time, and there is nothing to choose between them.
-     */
+    /** Whether this store began empty, and is not that of an earlier view. A store that does not tell its origin counts while it is empty. */
+    boolean isNewSince(StoreView earlier) {
+        return (PrivateField.FOUNDED.isIn(status.getHeader()) || isEmpty()) && !continues(earlier);
+    }
+
+    /** Whether both belong to one cluster. Without the ids of the stores, the members decide. */
     boolean isSameCluster(StoreView other) {
         if (clusterId() != other.clusterId()) {
             return false;
         }
-        if (memberIds().equals(other.memberIds())) {
-            return true;
-        }
         if (storeId() != 0 && other.storeId() != 0) {
             return storeId() == other.storeId();
+        }
+        if (memberIds().equals(other.memberIds())) {
+            return true;
         }
         // One common member proves nothing: a founder that starts again without its data has its first id.
         return memberIds().stream().filter(other.memberIds()::contains).count() > 1

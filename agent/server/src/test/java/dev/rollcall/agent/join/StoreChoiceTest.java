@@ -56,10 +56,32 @@ class StoreChoiceTest {
     }
 
     @Test
-    void followsEmptyStoreIfJoinNamesNoOther() {
-        choice.choose(List.of(view(CLUSTER, 7, 50, 4, 2, 3)), true);
-        StoreView empty = view(CLUSTER, 8, 1, 2, 1);
-        assertEquals(empty, choice.choose(List.of(empty), true));
+    void neverFollowsNewlyFoundedStore() {
+        StoreView real = founded(view(CLUSTER, 7, 50, 4, 1));
+        StoreView again = founded(view(CLUSTER, 8, 900, 9, 1));
+        StoreView withOtherFlags = founded(view(99, 9, 60, 2, 1));
+        StoreView emptyEtcd = view(CLUSTER, 0, 1, 2, 1);
+        choice.choose(List.of(real), true);
+        for (StoreView other : List.of(again, withOtherFlags, emptyEtcd)) {
+            assertFalse(choice.confirm(other));
+            assertEquals(real.withoutLeader(), choice.choose(List.of(other), true));
+        }
+        assertTrue(choice.confirm(real));
+        StoreView restored = view(99, 10, 20, 4, 1);
+        assertEquals(restored, choice.choose(List.of(restored), true));
+    }
+
+    @Test
+    void leavesRepeatedFoundingForTheGrownCluster() {
+        choice.choose(List.of(founded(view(CLUSTER, 8, 900, 2, 1))), true);
+        StoreView grown = founded(view(CLUSTER, 7, 50, 4, 2, 3));
+        assertEquals(grown, choice.choose(List.of(founded(view(CLUSTER, 8, 900, 2, 1)), grown), true));
+    }
+
+    private static StoreView founded(StoreView view) {
+        ResponseHeader header = StoreIds.founded(view.status().getHeader());
+        return new StoreView(
+                view.endpoint(), view.status().toBuilder().setHeader(header).build(), view.members());
     }
 
     @Test

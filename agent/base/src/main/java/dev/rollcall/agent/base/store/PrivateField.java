@@ -5,7 +5,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
 import java.util.List;
 
-/** Values that agents add to etcd's messages. A member adds one to a response only if the request has it too. */
+/** Values that agents add to etcd's messages. Except in a status, a member adds one to a response only if the request has it too. */
 public enum PrivateField {
     /** See {@link StoreIds}. */
     STORE_ID(1_000),
@@ -31,7 +31,9 @@ public enum PrivateField {
      */
     AGENT_MISSING(1_006),
     /** In such a response: the keys of instances whose agent has returned. */
-    AGENT_RETURNED(1_007);
+    AGENT_RETURNED(1_007),
+    /** In the header of a status: the store began empty, and not with a restore. */
+    FOUNDED(1_008);
 
     private final int number;
 

@@ -31,6 +31,13 @@ public final class StoreIds {
                 .build();
     }
 
+    /** Marks the store of a header as one that began empty. */
+    public static ResponseHeader founded(ResponseHeader header) {
+        return header.toBuilder()
+                .mergeUnknownFields(PrivateField.FOUNDED.with(1))
+                .build();
+    }
+
     /** Returns the id in a header; 0 if it has none, as from etcd or an earlier release. */
     public static long of(ResponseHeader header) {
         return PrivateField.STORE_ID.of(header);

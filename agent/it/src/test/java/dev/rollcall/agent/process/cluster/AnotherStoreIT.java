@@ -2,6 +2,7 @@ package dev.rollcall.agent.process.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.base.store.StoreIds;
 import dev.rollcall.agent.client.EtcdClient;
@@ -21,10 +22,12 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -130,6 +133,50 @@ class AnotherStoreIT {
             assertNotEquals(founded, storeId(cluster, n2));
             assertEquals(1, cluster.status(n1).getHeader().getRevision(), "the agent has written nothing to n1");
         }
+    }
+
+    /** The voter has the flags of the README, and so its data below the working directory. */
+    @Test
+    void voterFoundsNoSecondClusterAndAgentFollowsNone() throws Exception {
+        List<Integer> ports = TestCluster.ports(2);
+        String endpoint = "127.0.0.1:" + ports.get(0);
+        List<String> flags = List.of(
+                "--name=n1",
+                "--listen-client-urls=http://0.0.0.0:" + ports.get(0),
+                "--initial-advertise-peer-urls=http://127.0.0.1:" + ports.get(1));
+        Path notes = directory.resolve("state");
+        Map<String, String> variables = Map.of("XDG_STATE_HOME", notes.toString());
+        Path home = Files.createDirectory(directory.resolve("home"));
+        AgentProcess voter = new AgentProcess("n1", home, flags).under(List.of(), variables);
+        AgentProcess elsewhere = new AgentProcess("n1", directory, flags).under(List.of(), variables);
+        agents.addAll(List.of(voter, elsewhere));
+        voter.start();
+        register(endpoint, "a", 2);
+        AgentProcess agent = startAgent(endpoint);
+        awaitInstances("a", 2);
+        voter.kill();
+
+        elsewhere.start();
+        elsewhere.await("names its store", () -> elsewhere.log().contains("Start with --data-dir " + home));
+        assertEquals(1, elsewhere.awaitExit());
+        Files.move(home.resolve("n1.rollcall"), home.resolve("unmounted"));
+        voter.start();
+        assertEquals(1, voter.awaitExit());
+        assertTrue(voter.log().contains("To found an empty cluster without users, delete " + notes), voter::log);
+
+        Files.move(notes, directory.resolve("deleted"));
+        agent.signal("STOP");
+        elsewhere.start();
+        register(endpoint, "b", 5);
+        agent.signal("CONT");
+        agent.await("refuses the store", () -> agent.log().contains("is newly founded"));
+        assertEquals(2, instances("a"));
+
+        elsewhere.kill();
+        Files.move(home.resolve("unmounted"), home.resolve("n1.rollcall"));
+        voter.start();
+        register(endpoint, "c", 1);
+        awaitInstances("c", 1);
     }
 
     private AgentProcess startAgent(String join) {

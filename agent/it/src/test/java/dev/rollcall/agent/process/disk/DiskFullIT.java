@@ -68,6 +68,38 @@ class DiskFullIT {
         }
     }
 
+    @Test
+    void compactionEndsAlarmOfQuotaUnlessStoreIsReallyFull() throws Exception {
+        try (LiveCluster cluster = new LiveCluster(directory)) {
+            cluster.node("n1").flags = List.of("--quota-backend-bytes=2000000");
+            cluster.start("n1");
+            Store store = new Store(cluster, cluster.node("n1"));
+            long last = fillQuota(store, 10);
+            store.compact(last);
+            cluster.node("n1").awaitLog("NOSPACE alarm disarmed");
+            assertEquals(List.of(), store.alarms());
+            assertTrue(cluster.status(cluster.node("n1")).getDbSize() < 1_000_000);
+
+            store.compact(fillQuota(store, Integer.MAX_VALUE));
+            store.defragment();
+            assertEquals(1, store.alarms().size());
+        }
+    }
+
+    /** Writes to a number of keys in turn until the alarm is raised, and returns the last revision. */
+    private static long fillQuota(Store store, int keys) {
+        long last = 0;
+        try {
+            for (int i = 0; ; i++) {
+                last = store.put("key" + i % keys, VALUE.repeat(8));
+            }
+        } catch (EtcdException e) {
+            assertEquals(EtcdError.NO_SPACE.text(), e.text());
+        }
+        Await.until("the alarm is raised", () -> !store.alarms().isEmpty());
+        return last;
+    }
+
     /** There are no other files on the disk that could be deleted. */
     @Test
     void defragmentationFreesSpaceOfCompactedHistory() throws Exception {

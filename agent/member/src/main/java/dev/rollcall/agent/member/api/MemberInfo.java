@@ -12,6 +12,9 @@ public interface MemberInfo {
     /** Id that a founding, a restore or {@code --force-new-cluster} changes; 0 while it is unknown. */
     long storeId();
 
+    /** Whether the store began empty, and not with a restore or {@code --force-new-cluster}; false if that is unknown. */
+    boolean isFounded();
+
     long memberId();
 
     /** Term, leader and role, read together. */
@@ -33,7 +36,7 @@ public interface MemberInfo {
     /** Part of the state file that holds data, above 0 and at most {@link #dbSizeBytes}. */
     long dbSizeInUseBytes();
 
-    /** Limit for {@link #dbSizeBytes}; 0 for none. */
+    /** Limit for {@link #dbSizeInUseBytes}; 0 for none. */
     long dbSizeQuotaBytes();
 
     /** The {@link #dbSizeBytes} at which the disk would be short of space. */

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Raises this member's NOSPACE alarm while its disk is short of space and disarms it when space is free again. An alarm
- * raised by the quota stays until an operator disarms it, as in etcd. The ballast file tells the two apart: it is
+ * raised by the quota is left to {@link QuotaRecovery}. The ballast file tells the two apart: it is
  * deleted when the disk runs short and restored only after the alarm is disarmed, even if the process restarts in
  * between.
  */

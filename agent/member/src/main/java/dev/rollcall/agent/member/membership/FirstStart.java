@@ -86,15 +86,28 @@ public final class FirstStart {
     /**
      * Blocks until the agent may start.
      *
-     * @throws StartException if it would found a cluster beside that of a listed peer
+     * @throws StartException if it would found a cluster beside that of a listed peer, or in place of its own
      */
     public static Decision await(MemberConfig config) {
-        if (config.automatic()
-                || DataDirectory.isUsed(config.dataDir())
-                || config.bootstrap().initialCluster().size() < 2
-                || (config.bootstrap().existing() && !LostDisk.isReplaceable(config))) {
+        if (config.automatic() || DataDirectory.isUsed(config.dataDir())) {
             return new Proceed();
         }
+        if (config.bootstrap().forceNewCluster()) {
+            throw new StartException("--force-new-cluster continues with the data of a member, but "
+                    + config.dataDir().toAbsolutePath() + " has none: correct --data-dir, or restore a backup");
+        }
+        LastStart last = new LastStart(config, System.getenv());
+        last.refuseOtherDirectory();
+        boolean existing = config.bootstrap().existing();
+        boolean asks = config.bootstrap().initialCluster().size() > 1 && (!existing || LostDisk.isReplaceable(config));
+        Decision decision = asks ? askUntilDecided(config) : new Proceed();
+        if (decision instanceof Proceed && !existing) {
+            last.refuseSecondFounding();
+        }
+        return decision;
+    }
+
+    private static Decision askUntilDecided(MemberConfig config) {
         long startNanos = System.nanoTime();
         String reported = "";
         while (true) {

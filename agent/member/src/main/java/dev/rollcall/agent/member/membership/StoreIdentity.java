@@ -18,10 +18,15 @@ public final class StoreIdentity {
     private static final long FORCED = 0;
 
     private final MemberFiles files;
+    private final boolean founded;
     private volatile long known;
 
-    public StoreIdentity(MemberFiles files) {
+    /** @param token {@code --initial-cluster-token} */
+    public StoreIdentity(MemberFiles files, String token) {
         this.files = files;
+        this.founded = !files.directories().containsKey(FORCED)
+                && files.log().initialMembers().stream()
+                        .anyMatch(row -> row.id() == ClusterIdentity.memberId(row.peerUrls(), token));
     }
 
     /** Gives the store another id. Before the log is started. */
@@ -35,6 +40,11 @@ public final class StoreIdentity {
             known = compute(files.directories());
         }
         return known;
+    }
+
+    /** Whether the store began empty. A restore computes the ids of the initial members from the snapshot too. */
+    public boolean isFounded() {
+        return founded;
     }
 
     private long compute(Map<Long, UUID> directories) {

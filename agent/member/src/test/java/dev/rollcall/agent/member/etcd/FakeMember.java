@@ -97,6 +97,7 @@ public final class FakeMember extends IdleMemberInfo
     public final Queue<String> responseTimes = new ConcurrentLinkedQueue<>();
     public volatile long commitAhead;
     public volatile long dbSizeBytes = 4096;
+    public volatile long dbSizeInUseBytes = 2048;
     public volatile long quotaBytes = 2L << 30;
     public volatile long indexQuotaBytes = Long.MAX_VALUE;
     public volatile boolean shortOfSpace;
@@ -435,7 +436,7 @@ public final class FakeMember extends IdleMemberInfo
 
     @Override
     public long dbSizeInUseBytes() {
-        return Math.min(dbSizeBytes, 2048);
+        return dbSizeInUseBytes;
     }
 
     @Override

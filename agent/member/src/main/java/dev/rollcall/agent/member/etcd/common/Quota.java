@@ -150,7 +150,8 @@ public final class Quota {
 
     private void checkSize(long costBytes, boolean mayRaiseAlarm) {
         long quotaBytes = info.dbSizeQuotaBytes();
-        boolean fileFull = quotaBytes > 0 && info.dbSizeBytes() + costBytes >= quotaBytes;
+        // Writes reuse the pages that a compaction has freed.
+        boolean fileFull = quotaBytes > 0 && info.dbSizeInUseBytes() + costBytes >= quotaBytes;
         // The limit of the index does not depend on the configured quota: without it, members would run out of heap one
         // after the other.
         if (fileFull || store.indexBytes() >= info.indexQuotaBytes()) {
@@ -179,9 +180,10 @@ public final class Quota {
             return;
         }
         LOG.warn(
-                "raising the alarm NOSPACE: the state file has {} of {} bytes, the index {} of {}. Delete keys, compact and defragment, or give the"
-                        + " voters a larger --quota-backend-bytes or more memory; then run 'etcdctl alarm disarm'",
-                info.dbSizeBytes(),
+                "raising the alarm NOSPACE: the state file uses {} of {} bytes, the index {} of {}. It ends when a compaction has freed"
+                        + " a tenth: delete keys and run 'etcdctl compact'. Or give the voters a larger --quota-backend-bytes or more"
+                        + " memory, and run 'etcdctl alarm disarm'",
+                info.dbSizeInUseBytes(),
                 info.dbSizeQuotaBytes(),
                 store.indexBytes(),
                 info.indexQuotaBytes());

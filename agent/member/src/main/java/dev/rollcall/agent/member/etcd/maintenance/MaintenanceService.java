@@ -2,6 +2,7 @@ package dev.rollcall.agent.member.etcd.maintenance;
 
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.base.Version;
+import dev.rollcall.agent.base.store.StoreIds;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.agent.member.etcd.common.ReadWorkers;
@@ -23,6 +24,7 @@ import dev.rollcall.storage.api.HashKVResponse;
 import dev.rollcall.storage.api.HashResponse;
 import dev.rollcall.storage.api.MoveLeaderRequest;
 import dev.rollcall.storage.api.MoveLeaderResponse;
+import dev.rollcall.storage.api.ResponseHeader;
 import dev.rollcall.storage.api.StatusRequest;
 import dev.rollcall.storage.api.StatusResponse;
 import dev.rollcall.storage.apply.CommandKind;
@@ -108,8 +110,9 @@ public final class MaintenanceService {
         for (AlarmRow alarm : store.alarms().rows()) {
             status.addErrors(text(alarm));
         }
+        ResponseHeader header = headers.identified(store.kv().revision());
         return Future.succeededFuture(
-                ResponseHeaders.response(headers.identified(store.kv().revision()), status.build()));
+                ResponseHeaders.response(info.isFounded() ? StoreIds.founded(header) : header, status.build()));
     }
 
     private static String text(AlarmRow alarm) {

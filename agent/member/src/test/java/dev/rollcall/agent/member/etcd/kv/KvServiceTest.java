@@ -489,13 +489,13 @@ class KvServiceTest {
     @Test
     void refusesWritesAtQuotaAndRaisesAlarm() {
         local.put("a", "1");
-        local.member.dbSizeBytes = local.member.quotaBytes;
+        local.member.dbSizeInUseBytes = local.member.quotaBytes;
         assertError(
                 EtcdError.NO_SPACE, local.fail(EtcdMethod.PUT, putOf("a", "x").build()));
         // The alarm is proposed after that refusal and before this read.
         range(rangeOf("a"));
         assertTrue(local.member.alarms().raised(AlarmType.NOSPACE));
-        local.member.dbSizeBytes = 4096;
+        local.member.dbSizeInUseBytes = 2048;
         assertError(
                 EtcdError.NO_SPACE, local.fail(EtcdMethod.PUT, putOf("a", "x").build()));
         assertError(EtcdError.NO_SPACE, local.fail(EtcdMethod.LEASE_GRANT, LeaseGrantRequest.getDefaultInstance()));
