@@ -23,15 +23,15 @@ export function textOf(array, cut) {
   }
 }
 
-/** Stands for a carriage return, which browsers hide in text and replace in a text area. */
-const CR = '\u240d';
+/** Stands for a carriage return, which a text area would replace. Unlike U+240D, it is in the usual fonts. */
+const CR = '\u21b5';
 /** Deeper JSON is shown as it is, because its indentation would outgrow it. */
 const MAX_DEPTH = 32;
 const JSON_TOKEN = /"(?:[^"\\]+|\\.)*"|[[{]\s*[\]}]|[[\]{},:]|[^\s"[\]{},:]+/g;
 
 /** Returns a value for reading. JSON gets other white space only, so its numbers, escapes and repeated keys stay as written. */
 export function readable(text) {
-  return indented(text) ?? text.replace(/\r(?!\n)/g, CR);
+  return indented(text) ?? text.replace(/\r(?!\n)/g, '\\u000d');
 }
 
 /** Returns undefined unless the text is an object or a list in JSON. */
