@@ -84,6 +84,11 @@ final class Identities {
         this.users = users;
     }
 
+    /** Makes the next request with these credentials ask the store. */
+    void forget(Caller caller) {
+        known.remove(TokenBackend.credentialsOf(caller));
+    }
+
     int size() {
         return known.size();
     }

@@ -48,7 +48,12 @@ public record StoreRefusals(Gate gate, Identities identities, Refusals refusals)
      */
     public Backend noteFailures(Backend store) {
         return new UnaryInterceptor(store, (method, request, context) -> {
-            return store.unary(method, request, context).onFailure(cause -> {
+            Future<byte[]> response = store.unary(method, request, context);
+            if (method == EtcdMethod.TOKEN_REVOKE) {
+                // At this agent, a logout holds for lookups at once.
+                response = response.andThen(ended -> identities.forget(context.caller()));
+            }
+            return response.onFailure(cause -> {
                 if (EtcdError.AUTH_FAILED.matches(cause)
                         || (StoreErrors.status(cause) == 403 && !isRoutine(method, request))) {
                     note(context.caller(), () -> identities.of(context.caller(), false), method.path(), cause);

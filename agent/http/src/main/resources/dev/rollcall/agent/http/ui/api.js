@@ -1,5 +1,5 @@
 // Requests to the agent that serves this page.
-import { h, plain } from './dom.js';
+import { confirm, h, plain } from './dom.js';
 
 /** The agent may be behind a proxy that serves it below a path of its own. */
 const ROOT = new URL('..', document.baseURI);
@@ -69,7 +69,25 @@ export function user() {
   return sessionStorage.getItem(USER);
 }
 
-export function logout() {
+/** Ends the token of the login on every member. A long-lived token is only forgotten, because programs may use it too. */
+export async function logout() {
+  try {
+    if (!sessionStorage.getItem(TOKEN)?.startsWith('rct_')) {
+      await etcd('auth/token/revoke', {});
+    }
+  } catch (error) {
+    // The token has ended already if the store refuses it, or if authentication is disabled.
+    if (!error.login && !error.message.includes('not enabled')) {
+      const reason = error.status === 501 ? 'the store cannot end a token' : plain(error.message);
+      confirm('Log out of this page only?', `The token stays valid until it expires: ${reason}.`, 'Log out')
+        .then(yes => yes && forget());
+      return;
+    }
+  }
+  forget();
+}
+
+function forget() {
   sessionStorage.removeItem(TOKEN);
   sessionStorage.removeItem(USER);
   location.reload();

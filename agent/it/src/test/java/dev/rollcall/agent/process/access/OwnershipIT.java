@@ -34,6 +34,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a cluster that was set up with {@code auth init} and {@code auth grant-service}. */
 class OwnershipIT {
@@ -270,6 +272,38 @@ class OwnershipIT {
         callers.etcd(root, voter, "auth/user/delete", "{'name':'team-a'}");
         expect(401, team, voter, Callers.register("team-a-web", "w1"));
         assertFalse(n1.log().contains(secret), n1::log);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void logoutEndsTheTokenOnEveryMember(boolean jwt) throws Exception {
+        Path key = Files.writeString(directory.resolve("jwt.key"), "k".repeat(64));
+        String[] flags = {
+            "--initial-cluster=n1=http://127.0.0.1:" + ports.get(2) + ",n2=http://127.0.0.1:" + ports.get(3),
+            "--bcrypt-cost=4",
+            "--auth-token=" + (jwt ? "jwt,sign-method=HS256,priv-key=" + key : "simple")
+        };
+        int second = ports.get(4);
+        start("n1", voter, flags);
+        AgentProcess n2 = start("n2", second, flags);
+        callers.awaitStatus(200, Who.LOCAL, voter, "GET /readyz");
+        callers.awaitStatus(200, Who.LOCAL, second, "GET /readyz");
+        callers.addUser(Who.LOCAL, voter, "alice", "READ", "rollcall/");
+        asRoot("auth", "init");
+        Who ended = callers.logIn(voter, "alice", "alice");
+        Who kept = callers.logIn(voter, "alice", "alice");
+        String range = "POST /v3/kv/range " + Callers.encoded("{'key':<rollcall/x>}");
+        expect(200, ended, voter, "GET /v1/services");
+        expect(200, ended, second, range);
+
+        callers.etcd(ended, voter, "auth/token/revoke", "{}");
+        expect(401, ended, voter, "GET /v1/services");
+        callers.awaitStatus(401, ended, second, range);
+        expect(200, kept, second, range);
+        n2.terminate();
+        n2.start();
+        callers.awaitStatus(200, Who.LOCAL, second, "GET /readyz");
+        expect(401, ended, second, range);
     }
 
     @Test

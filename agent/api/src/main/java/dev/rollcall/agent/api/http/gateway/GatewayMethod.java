@@ -6,6 +6,7 @@ import com.google.protobuf.Descriptors.MethodDescriptor;
 import dev.rollcall.agent.api.rpc.GrpcMetrics;
 import dev.rollcall.agent.api.rpc.GrpcMetrics.CallMeter;
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.storage.api.AccessProto;
 import dev.rollcall.storage.api.ElectionProto;
 import dev.rollcall.storage.api.LockProto;
 import dev.rollcall.storage.api.Rpc;
@@ -24,14 +25,14 @@ record GatewayMethod(EtcdMethod method, CallMeter meter) {
     private static final class ProtoFiles {
         /** By {@link EtcdMethod#path}. */
         static final Map<String, MethodDescriptor> METHODS = Stream.of(
-                        Rpc.getDescriptor(), LockProto.getDescriptor(), ElectionProto.getDescriptor())
+                        Rpc.getDescriptor(), LockProto.getDescriptor(), ElectionProto.getDescriptor(), AccessProto.getDescriptor())
                 .flatMap(file -> file.getServices().stream())
                 .flatMap(service -> service.getMethods().stream())
                 .collect(Collectors.toUnmodifiableMap(
                         rpc -> "/" + rpc.getService().getFullName() + "/" + rpc.getName(), rpc -> rpc));
     }
 
-    /** Source: etcd, the {@code google.api.http} annotations in {@code rpc.proto}. RangeStream has no path. */
+    /** Source: etcd, the {@code google.api.http} annotations in {@code rpc.proto}. RangeStream has no path, and that of TokenRevoke is an addition. */
     private static final Map<String, EtcdMethod> PATHS = Map.ofEntries(
             entry("/v3/kv/range", EtcdMethod.RANGE),
             entry("/v3/kv/put", EtcdMethod.PUT),
@@ -71,6 +72,7 @@ record GatewayMethod(EtcdMethod method, CallMeter meter) {
             entry("/v3/auth/disable", EtcdMethod.AUTH_DISABLE),
             entry("/v3/auth/status", EtcdMethod.AUTH_STATUS),
             entry("/v3/auth/authenticate", EtcdMethod.AUTHENTICATE),
+            entry("/v3/auth/token/revoke", EtcdMethod.TOKEN_REVOKE),
             entry("/v3/auth/user/add", EtcdMethod.USER_ADD),
             entry("/v3/auth/user/get", EtcdMethod.USER_GET),
             entry("/v3/auth/user/list", EtcdMethod.USER_LIST),

@@ -79,6 +79,7 @@ public final class AccessService {
             }
             TokenListResponse.Builder list = TokenListResponse.newBuilder();
             access.state().tokens().values().stream()
+                    .filter(token -> !EndedLogins.isRecord(token.getId()))
                     .filter(token -> user.isEmpty() || token.getUser().equals(user))
                     .sorted(Comparator.comparing(AccessToken::getUser).thenComparing(AccessToken::getCreatedMs))
                     .forEach(token -> list.addTokens(withoutHash(token)));
@@ -86,12 +87,15 @@ public final class AccessService {
         });
     }
 
-    /** A token that exists shows that all members support the command. */
+    /** Without an id, it ends the token of the call. A token that exists shows that all members support the command. */
     public Future<byte[]> revokeToken(byte[] request, CallContext context) {
         String id = Requests.parse(TokenRevokeRequest.parser(), request).getId();
         return shared.awaitReadIndex(context).compose(current -> {
+            if (id.isEmpty()) {
+                return auth.logOut(context);
+            }
             access.requireRoot(context);
-            if (!access.state().tokens().containsKey(id)) {
+            if (!access.state().tokens().containsKey(id) || EndedLogins.isRecord(id)) {
                 throw AuthState.tokenNotFound();
             }
             return auth.write(CommandKind.TOKEN_REVOKE, request, context, null);

@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.base.Requests;
+import dev.rollcall.agent.base.store.TokenFormats;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.member.etcd.common.Access;
 import dev.rollcall.agent.member.etcd.common.SharedComponents;
@@ -232,6 +234,24 @@ public final class AuthService {
                         .compose(caughtUp -> isOwnToken(request)
                                 ? Future.succeededFuture(loggedIn(request.getPassword()))
                                 : logIn(request, context));
+    }
+
+    /** Ends the token of a call on every member. Any user may, so the command has the identity of root. */
+    Future<byte[]> logOut(CallContext context) {
+        if (!access.state().enabled()) {
+            throw EtcdError.AUTH_NOT_ENABLED.exception();
+        }
+        Principal principal = access.principal(context);
+        access.state().checkUser(principal);
+        String token = context.token();
+        if (token == null || principal.via() != null || TokenFormats.idOf(token) != null) {
+            throw new EtcdException(
+                    GrpcStatus.INVALID_ARGUMENT,
+                    "rollcall: only the token of a login can end itself: end a long-lived one with rollcall token revoke");
+        }
+        byte[] ended = tokens.end(principal.user(), token).toByteArray();
+        Caller root = new Caller(Caller.Kind.AGENT, context.caller().address(), null, AuthState.ROOT);
+        return shared.writes().write(CommandKind.TOKEN_CREATE, ended, context.withCaller(root));
     }
 
     private boolean isOwnToken(AuthenticateRequest request) {

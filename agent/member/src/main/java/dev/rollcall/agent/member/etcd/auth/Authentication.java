@@ -54,7 +54,8 @@ public final class Authentication {
 
     private @Nullable Principal verify(String token) {
         if (TokenFormats.idOf(token) == null) {
-            return tokens.verify(token);
+            Principal user = tokens.verify(token);
+            return user == null || tokens.isEnded(access.state(), token) ? null : user;
         }
         AccessToken stored = LongLivedTokens.find(access.state(), token);
         return stored == null ? null : Principal.of(stored.getUser());

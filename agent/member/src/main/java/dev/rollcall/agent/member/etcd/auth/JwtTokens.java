@@ -1,12 +1,15 @@
 package dev.rollcall.agent.member.etcd.auth;
 
+import com.google.protobuf.ByteString;
 import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.api.StartException;
 import dev.rollcall.agent.tls.Pem;
 import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.Principal;
 import io.jsonwebtoken.Claims;
 import io.jsonwebtoken.JwtException;
@@ -23,6 +26,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Date;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.LongSupplier;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
@@ -142,6 +146,8 @@ final class JwtTokens implements Tokens {
 
     private String sign(String user, Key key) {
         return Jwts.builder()
+                // Two logins in one second must not share a token, which a logout would end for both.
+                .id(UUID.randomUUID().toString())
                 .claim(USER, user)
                 .claim(REVISION, revision.getAsLong())
                 .expiration(Date.from(Instant.now().plus(options.ttl())))
@@ -156,6 +162,22 @@ final class JwtTokens implements Tokens {
                 ? Future.failedFuture(
                         new EtcdException(GrpcStatus.UNKNOWN, "auth: token signing attempted with verify-only key"))
                 : Future.succeededFuture(sign(user, signingKey));
+    }
+
+    @Override
+    public AccessToken end(String user, String token) {
+        Date end = keys().parser().parseSignedClaims(token).getPayload().getExpiration();
+        return EndedLogins.of(user, hash(token), end == null ? Long.MAX_VALUE : end.getTime());
+    }
+
+    @Override
+    public boolean isEnded(AuthState state, String token) {
+        return EndedLogins.has(state, hash(token));
+    }
+
+    /** Leaves out the signature, which has several valid forms. */
+    private static ByteString hash(String token) {
+        return SimpleTokens.hash(token.substring(0, token.lastIndexOf('.')));
     }
 
     @Override

@@ -5,14 +5,17 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.member.etcd.common.EtcdLimits;
 import dev.rollcall.agent.member.etcd.common.MemberComponents;
 import dev.rollcall.common.text.Sha256;
+import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.auth.AuthListener;
+import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.auth.TokenGrant;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -77,6 +80,12 @@ final class SimpleTokens implements Tokens, AuthListener {
                     }
                     return secret + INDEX_SEPARATOR + login.index();
                 });
+    }
+
+    /** A member forgets the token when it applies the record, which therefore need not last. */
+    @Override
+    public AccessToken end(String user, String token) {
+        return EndedLogins.of(user, hash(token.substring(0, token.indexOf(INDEX_SEPARATOR))), 0);
     }
 
     private String newSecret() {
@@ -160,8 +169,13 @@ final class SimpleTokens implements Tokens, AuthListener {
 
     @Override
     public void changed() {
-        if (!parts.store().auth().state().enabled()) {
+        AuthState state = parts.store().auth().state();
+        if (!state.enabled()) {
             replaced();
+        }
+        Collection<AccessToken> ended = EndedLogins.in(state);
+        synchronized (sessions) {
+            ended.forEach(token -> sessions.remove(token.getHash()));
         }
         onChange.run();
     }

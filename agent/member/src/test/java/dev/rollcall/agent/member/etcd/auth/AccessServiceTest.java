@@ -38,6 +38,7 @@ import dev.rollcall.storage.api.TokenCreateResponse;
 import dev.rollcall.storage.api.TokenListRequest;
 import dev.rollcall.storage.api.TokenListResponse;
 import dev.rollcall.storage.api.TokenRevokeRequest;
+import dev.rollcall.storage.api.TokenRevokeResponse;
 import dev.rollcall.storage.api.UserAddOptions;
 import java.util.List;
 import java.util.Map;
@@ -179,6 +180,34 @@ class AccessServiceTest {
                 fail(EtcdMethod.IDENTIFY, IdentifyRequest.getDefaultInstance(), as(created.getSecret())));
         assertTrue(fail(EtcdMethod.TOKEN_REVOKE, revoke, root).text().contains("no token has this id"));
         assertEquals(revision, authRevision());
+    }
+
+    @Test
+    void aLogoutEndsOneLoginAndIsNotListed() {
+        ok(EtcdMethod.USER_ADD, AuthUserAddRequest.newBuilder().setName("alice").setPassword("alice").build());
+        ok(EtcdMethod.USER_GRANT_ROLE, AuthUserGrantRoleRequest.newBuilder().setUser("alice").setRole("team").build());
+        CallContext ended = logIn("alice");
+        CallContext other = logIn("alice");
+        long revision = authRevision();
+        TokenRevokeRequest own = TokenRevokeRequest.getDefaultInstance();
+        local.call(EtcdMethod.TOKEN_REVOKE, own, TokenRevokeResponse.getDefaultInstance(), ended);
+
+        assertError(EtcdError.INVALID_AUTH_TOKEN, fail(EtcdMethod.IDENTIFY, IdentifyRequest.getDefaultInstance(), ended));
+        assertEquals("alice", identify(other).getUser());
+        assertEquals(revision, authRevision());
+        TokenListRequest list = TokenListRequest.newBuilder().setUser("alice").build();
+        assertEquals(0, local.call(EtcdMethod.TOKEN_LIST, list, TokenListResponse.getDefaultInstance(), root).getTokensCount());
+
+        assertError(EtcdError.USER_EMPTY, fail(EtcdMethod.TOKEN_REVOKE, own, as(null)));
+        CallContext forwarded = as(new TokenFormats.Forwarded("agent", String.valueOf(other.token())).encode());
+        for (CallContext kept : List.of(root, forwarded)) {
+            assertTrue(fail(EtcdMethod.TOKEN_REVOKE, own, kept).text().contains("rollcall token revoke"));
+        }
+    }
+
+    private CallContext logIn(String user) {
+        var login = AuthenticateRequest.newBuilder().setName(user).setPassword(user);
+        return as(local.call(EtcdMethod.AUTHENTICATE, login.build(), AuthenticateResponse.getDefaultInstance(), as(null)).getToken());
     }
 
     private long authRevision() {
