@@ -6,6 +6,7 @@ scrape_configs:
         refresh_interval: 10s
 
   # All instances that are registered. With TLS, use https and a tls_config with a client certificate.
+  # With authentication and no TLS, add "authorization: {credentials_file: FILE}" with a token of "rollcall token create".
   - job_name: services
     http_sd_configs:
       - url: http://rollcall.default.svc:2379/v1/prometheus/targets

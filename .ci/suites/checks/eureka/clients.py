@@ -107,7 +107,7 @@ class Scenario:
     def agents_agree(self) -> bool:
         for agent in self.agents:
             listed = {(service, f"{each['address']}:{each['port']}") for service in ["web", *REGISTERING]
-                      for each in json.loads(agent.request("GET", f"/v1/services/{service}").text).get("endpoints", [])}
+                      for each in json.loads(agent.request("GET", f"/v1/services/{service}", **self.stage.root).text).get("endpoints", [])}
             require(listed == self.expected, f"{agent.host.name} differs in {listed ^ self.expected}")
         return True
 
@@ -194,7 +194,7 @@ class Scenario:
     def delete_records(self) -> None:
         voter = self.stage.voter
         for name in REGISTERING:
-            path = f"/eureka/apps/{name}/{voter.call('GET', f'/eureka/apps/{name}')['application']['instance'][0]['instanceId']}"
+            path = f"/eureka/apps/{name}/{voter.call('GET', f'/eureka/apps/{name}', **self.stage.root)['application']['instance'][0]['instanceId']}"
             require(voter.request("DELETE", path).status == 401, f"the deletion of {name} needs no credentials")
             voter.call("DELETE", path, **self.stage.root)
         # Lists that have this later change also have the deletions.
@@ -212,7 +212,7 @@ class Scenario:
         for name in REGISTERING:
             host = self.hosts.pop(name)
             host.stop("client", signal.SIGTERM)
-            self.stage.network.until(f"{name} has deregistered", lambda name=name: not self.stage.voter.statuses(name))
+            self.stage.network.until(f"{name} has deregistered", lambda name=name: not self.stage.voter.statuses(name, **self.stage.root))
             self.expected.remove((name, f"{host.address}:{PORT}"))
         self.expect("all deregister")
 

@@ -16,7 +16,7 @@ def check(stage: Stage) -> None:
         eureka.call("POST", APP, instance(name, app="LEGACY", status=status, lastDirtyTimestamp=str(version)), **headers)
 
     def expect(what: str, **statuses: str) -> None:
-        stage.network.until(f"the agent shows {what}: {statuses}", lambda: agent.statuses("legacy") == statuses)
+        stage.network.until(f"the agent shows {what}: {statuses}", lambda: agent.statuses("legacy", **stage.root) == statuses)
         print(f"eureka-check: replication: {what}")
 
     refused = agent.request("POST", "/eureka/peerreplication/batch/", {"replicationList": []})

@@ -52,9 +52,9 @@ class Server:
         require(response.status < 300, f"{self.host.name}: {method} {path}: status {response.status}: {response.text[:300]}")
         return json.loads(response.text or "null")
 
-    def statuses(self, service: str) -> dict[str, str]:
+    def statuses(self, service: str, **headers: str) -> dict[str, str]:
         """Returns the statuses of all instances in /v1, by their labels."""
-        response = self.request("GET", f"/v1/services/{service}?all=true")
+        response = self.request("GET", f"/v1/services/{service}?all=true", **headers)
         require(response.status in (200, 404), f"{self.host.name}: the lookup of {service} has status {response.status}")
         return {each["id"]: each["status"] for each in json.loads(response.text).get("instances", [])}
 

@@ -123,6 +123,7 @@ final class ClientPorts {
                 credentials::serverContext,
                 plainText,
                 certificate -> config.tls().userNames() ? CertificateNames.commonName(certificate) : null,
+                credentials::closeWhenRevoked,
                 ServerTls.HANDSHAKE_TIMEOUT_MS);
     }
 

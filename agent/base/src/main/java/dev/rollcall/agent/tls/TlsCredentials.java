@@ -15,6 +15,7 @@ import io.vertx.core.net.SSLOptions;
 import io.vertx.core.net.ServerSSLOptions;
 import io.vertx.core.net.TrustOptions;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -38,6 +40,8 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -66,6 +70,9 @@ public final class TlsCredentials {
     private final ClientSSLOptions clientOptions;
     private final CurrentKeyManager clientKey;
     private final CertificateVerifier verifier;
+    /** The serial numbers in the chains of open connections, by the task that closes each. */
+    private final Map<Runnable, List<BigInteger>> connections = new ConcurrentHashMap<>();
+
     private volatile Loaded loaded;
     private String lastFailure = "";
     private Instant nextWarning = Instant.EPOCH;
@@ -154,6 +161,7 @@ public final class TlsCredentials {
                 loaded = now;
                 nextWarning = Instant.EPOCH;
                 LOG.info("{}: using the new certificates", name);
+                connections.keySet().forEach(this::closeIfRevoked);
             }
             lastFailure = "";
         } catch (IOException e) {
@@ -166,6 +174,39 @@ public final class TlsCredentials {
         if (Instant.now().isAfter(nextWarning)) {
             nextWarning = Instant.now().plus(WARNING_INTERVAL);
             expiring().forEach(this::warnOfExpiry);
+        }
+    }
+
+    /**
+     * Closes a connection as soon as the certificate of its client is revoked.
+     *
+     * @return the task to run when the connection has closed
+     */
+    public Runnable closeWhenRevoked(SSLSession session, Runnable close) {
+        if (settings.files().crl() == null) {
+            return () -> {};
+        }
+        connections.put(close, serialNumbers(session));
+        // The list may have changed during the handshake.
+        closeIfRevoked(close);
+        return () -> connections.remove(close);
+    }
+
+    private static List<BigInteger> serialNumbers(SSLSession session) {
+        try {
+            return Stream.of(session.getPeerCertificates())
+                    .map(certificate -> ((X509Certificate) certificate).getSerialNumber())
+                    .toList();
+        } catch (SSLPeerUnverifiedException withoutCertificate) {
+            return List.of();
+        }
+    }
+
+    private void closeIfRevoked(Runnable close) {
+        if (connections.getOrDefault(close, List.of()).stream()
+                .anyMatch(loaded.trust().revoked()::contains)) {
+            LOG.warn("{}: closing a connection whose certificate is revoked", name);
+            close.run();
         }
     }
 

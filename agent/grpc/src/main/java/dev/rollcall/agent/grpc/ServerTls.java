@@ -13,9 +13,11 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,12 +28,14 @@ import org.slf4j.LoggerFactory;
  * @param context for a new connection; its protocols have to include h2 for gRPC
  * @param plainText whether the same port also serves clients without TLS
  * @param userName reads the user's name from a verified client certificate; returns null to ignore the certificate
+ * @param revocations gets each new session and the task that closes its connection; returns the task to run after the close
  * @param handshakeTimeoutMs time after which a connection without a complete handshake is closed
  */
 public record ServerTls(
         Supplier<SslContext> context,
         boolean plainText,
         Function<X509Certificate, @Nullable String> userName,
+        BiFunction<SSLSession, Runnable, Runnable> revocations,
         long handshakeTimeoutMs) {
     /** The timeout of etcd. */
     public static final long HANDSHAKE_TIMEOUT_MS = 10_000;
@@ -55,6 +59,14 @@ public record ServerTls(
     private SslHandler handler(SslContext context, Channel channel) {
         SslHandler handler = context.newHandler(channel.alloc());
         handler.setHandshakeTimeoutMillis(handshakeTimeoutMs);
+        var unused = handler.handshakeFuture().addListener(handshake -> {
+            if (handshake.isSuccess()) {
+                Runnable forget = revocations.apply(handler.engine().getSession(), () -> {
+                    var unusedClose = channel.close();
+                });
+                var unusedListener = channel.closeFuture().addListener(closed -> forget.run());
+            }
+        });
         return handler;
     }
 

@@ -80,6 +80,7 @@ class TlsTest {
                 () -> context,
                 plainText,
                 certificate -> certificate.getSubjectX500Principal().getName(),
+                (session, close) -> () -> {},
                 handshakeTimeoutMs);
         port = TestServer.port(server.listen(server.ready(), ConnectionLimits.DEFAULT, tls));
     }

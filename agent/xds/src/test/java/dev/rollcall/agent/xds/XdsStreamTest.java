@@ -16,8 +16,11 @@ import dev.rollcall.agent.api.rpc.MemoryBackend;
 import dev.rollcall.agent.base.channel.GrpcChannel;
 import dev.rollcall.agent.base.channel.GrpcClient;
 import dev.rollcall.agent.base.channel.ResponseListener;
+import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.discovery.access.AccessPolicy;
+import dev.rollcall.agent.discovery.access.AuthenticationState;
 import dev.rollcall.agent.discovery.access.TestGate;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.grpc.ClientConnections;
@@ -53,6 +56,7 @@ import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.OnDemand;
 import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.registry.table.Targets;
+import dev.rollcall.storage.api.EtcdError;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.vertx.core.Context;
@@ -87,6 +91,8 @@ class XdsStreamTest {
     private final EndpointTable table = new EndpointTable(vertx, store);
     private final GrpcClient grpc = new GrpcClient(1);
     private final ClientMemoryLimiter memory = new ClientMemoryLimiter(vertx, ClientMemoryLimiter.Limits.DEFAULT, 1);
+    private final AuthenticationState authentication = new AuthenticationState(false);
+    private AccessPolicy policy = AccessPolicy.DEFAULT;
     private Endpoint endpoint = new Endpoint("127.0.0.1", 1);
 
     @AfterEach
@@ -105,7 +111,7 @@ class XdsStreamTest {
                         false,
                         10_000,
                         new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES, () -> null)),
-                TestGate.of(vertx, backend),
+                TestGate.of(vertx, backend, policy, authentication),
                 limits);
         ReadinessGate gate = new ReadinessGate();
         gate.open(new GrpcService(xds, 2 << 20, new GrpcStatus(GrpcStatus.RESOURCE_EXHAUSTED, "overloaded")));
@@ -231,6 +237,24 @@ class XdsStreamTest {
                             .flatMap(group -> group.getLbEndpointsList().stream())
                             .map(one -> AssignmentsTest.socket(one).replace("127.0.0.1:", ""))
                             .toList();
+        }
+    }
+
+    @Test
+    void strangerGetsNothingOnceAuthenticationIsEnabled() throws Exception {
+        policy = new AccessPolicy(AccessPolicy.Hosts.NONE, true, false, false);
+        authentication.set(false);
+        put(instance("web", 1));
+        start(PATIENT);
+        Client open = new Client();
+        assertEquals("ASSIGNMENT web[1]", open.ask(ASSIGNMENT, "web").next());
+
+        backend.fail(EtcdMethod.IDENTIFY, EtcdError.USER_EMPTY.exception());
+        authentication.set(true);
+        put(instance("web", 2));
+        for (String response :
+                List.of(open.next(), new Client().ask(ASSIGNMENT, "web").next())) {
+            assertTrue(response.startsWith("ended") && response.contains("authentication is enabled"), response);
         }
     }
 

@@ -40,10 +40,15 @@ public final class AuthenticationState {
         return !isEnabled() && known;
     }
 
+    /** Whether the store has answered in this run. */
+    boolean isKnown() {
+        poll.run();
+        return known;
+    }
+
     /** Whether the store has answered, in this run or an earlier one. */
     boolean hasAnswer() {
-        poll.run();
-        return known || saved;
+        return isKnown() || saved;
     }
 
     /** Sets the only listener, and tells it the current state. */

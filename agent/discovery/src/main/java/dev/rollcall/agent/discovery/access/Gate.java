@@ -193,12 +193,16 @@ public final class Gate {
     /** Returns what the lookups of a request may show. Fails with a {@link RejectedException} if it may not look up. */
     Future<Rights> readRights(Request request) {
         if (policy.readPermission()) {
-            return request.isTrustedAnonymous() ? trustedRights(request) : rights(request, false);
+            return request.isTrustedAnonymous() ? trustedRights(request) : lookupRights(request);
         }
         if (users.authentication().isDisabled()) {
             return Future.succeededFuture(GrantedRights.UNLIMITED);
         }
-        return filters(request) ? readerRights(request) : rights(request, false).map(GrantedRights.UNLIMITED);
+        return filters(request) ? readerRights(request) : lookupRights(request).map(GrantedRights.UNLIMITED);
+    }
+
+    private Future<Rights> lookupRights(Request request) {
+        return requireUser(request, identities.ofLookup(request.caller()));
     }
 
     private Future<Rights> trustedRights(Request request) {
@@ -230,17 +234,19 @@ public final class Gate {
         if (users.authentication().isDisabled()) {
             return true;
         }
-        Rights rights = identities.of(caller, false).result();
+        Rights rights = identities.ofLookup(caller).result();
         return rights != null && rights != GrantedRights.NONE;
     }
 
     /** Returns the rights of the caller itself. Fails with a {@link RejectedException} unless it has valid credentials or needs none. */
     Future<Rights> rights(Request request, boolean forChange) {
-        return identities
-                .of(request.caller(), forChange)
-                .transform((rights, cause) -> cause == null && rights != GrantedRights.NONE
-                        ? answered(request, rights)
-                        : Future.failedFuture(cause == null ? withoutCredentials(request) : failure(request, cause)));
+        return requireUser(request, identities.of(request.caller(), forChange));
+    }
+
+    private Future<Rights> requireUser(Request request, Future<Rights> identified) {
+        return identified.transform((rights, cause) -> cause == null && rights != GrantedRights.NONE
+                ? answered(request, rights)
+                : Future.failedFuture(cause == null ? withoutCredentials(request) : failure(request, cause)));
     }
 
     private Future<Rights> answered(Request request, Rights rights) {
@@ -266,7 +272,7 @@ public final class Gate {
         }
     }
 
-    /** Returns whether authentication is enabled, and what lookups without credentials may read. It has nothing of callers. */
+    /** Returns whether authentication is enabled, and what lookups may read. Of tokens it has only hashes. */
     public JsonObject ownAccess() {
         return JsonObject.of("authentication", isAuthenticationEnabled(), "reads", identities.ownReads());
     }

@@ -6,6 +6,7 @@ import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.common.text.Sha256;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.JsonReader;
@@ -18,7 +19,9 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
+import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -46,6 +49,8 @@ final class Identities {
 
     private static final long REVIEW_MS = 60_000;
     private static final int MAX_TOKEN = 4_096;
+    private static final int MAX_SAVED_TOKENS = 100;
+    private static final String SAVED_TOKENS = "tokens";
     private static final Caller ANONYMOUS = new Caller(Caller.Kind.CLIENT, "", null, null);
 
     private final Vertx vertx;
@@ -63,6 +68,14 @@ final class Identities {
         /** Trusted callers without credentials, which read what the user of the agent may. */
         TRUSTED,
         READER
+    }
+
+    /** A long-lived token of an earlier run. Its rights are those to read. */
+    private record SavedToken(String hash) {
+        static SavedToken of(String token) {
+            return new SavedToken(
+                    HexFormat.of().formatHex(Sha256.create().digest(token.getBytes(StandardCharsets.UTF_8))));
+        }
     }
 
     /**
@@ -110,6 +123,15 @@ final class Identities {
         return of(key, () -> new TokenBackend(users.clients(), key), forChange);
     }
 
+    /** Like {@link #of}. Until the store responds, a token has the rights that {@link #assumeOwnReads} has for it. */
+    Future<Rights> ofLookup(Caller caller) {
+        String token = caller.token();
+        SavedToken saved = token == null || users.authentication().isKnown() ? null : SavedToken.of(token);
+        return saved != null && known.containsKey(saved)
+                ? of(saved, () -> new TokenBackend(users.clients(), TokenBackend.credentialsOf(caller)), false)
+                : of(caller, false);
+    }
+
     private static boolean isHeaderValue(String token) {
         for (int at = 0; at < token.length(); at++) {
             if (token.charAt(at) <= ' ' || token.charAt(at) > '~') {
@@ -128,33 +150,48 @@ final class Identities {
         return of(Own.TRUSTED, users::agent, false);
     }
 
-    /** Returns what {@link #ofTrusted} and {@code --read-user} may read, as far as it is known. */
+    /** Returns what {@link #ofTrusted}, {@code --read-user} and some long-lived tokens may read, as far as it is known. */
     JsonObject ownReads() {
         JsonObject all = new JsonObject();
         for (Own user : List.of(Own.TRUSTED, Own.READER)) {
-            Known last = usable(user);
-            Map<String, String> ranges = last == null ? null : last.rights().readRanges();
-            if (last != null && ranges != null) {
-                JsonObject read = new JsonObject(new TreeMap<String, Object>(ranges));
-                all.put(
-                        user.name(),
-                        JsonObject.of("user", last.rights().user(), "read", read, "expiresMs", last.expiresMs()));
-            }
+            putReads(all, user.name(), user);
         }
-        return all;
+        JsonObject tokens = new JsonObject();
+        known.keySet().stream()
+                .filter(key -> key instanceof Caller caller && TokenFormats.idOf(caller.token()) != null)
+                .map(key -> Map.entry(
+                        SavedToken.of(String.valueOf(((Caller) key).token())).hash(), key))
+                .sorted(Map.Entry.comparingByKey())
+                .limit(MAX_SAVED_TOKENS)
+                .forEach(token -> putReads(tokens, token.getKey(), token.getValue()));
+        // Without authentication, any text passes for a token.
+        return tokens.isEmpty() || !users.authentication().isEnabled() ? all : all.put(SAVED_TOKENS, tokens);
+    }
+
+    private void putReads(JsonObject all, String name, Object key) {
+        Known last = usable(key);
+        Map<String, String> ranges = last == null ? null : last.rights().readRanges();
+        if (last != null && ranges != null) {
+            JsonObject read = new JsonObject(new TreeMap<String, Object>(ranges));
+            all.put(name, JsonObject.of("user", last.rights().user(), "read", read, "expiresMs", last.expiresMs()));
+        }
     }
 
     /** Takes the {@link #ownReads} of an earlier run as the last rights, which hold only while no member responds. */
     void assumeOwnReads(JsonReader all) {
         for (Own user : List.of(Own.TRUSTED, Own.READER)) {
             if (all.has(user.name())) {
-                JsonReader saved = all.child(user.name());
-                Rights rights = GrantedRights.reading(saved.text("user"), saved.textMap("read"));
-                long askedNanos = System.nanoTime() - 2 * USABLE_NANOS;
-                known.put(
-                        user, new Known(rights, saved.longNumber("expiresMs"), false, askedNanos, new AtomicBoolean()));
+                assumeReads(user, all.child(user.name()));
             }
         }
+        JsonReader tokens = all.child(SAVED_TOKENS);
+        tokens.source().fieldNames().forEach(hash -> assumeReads(new SavedToken(hash), tokens.child(hash)));
+    }
+
+    private void assumeReads(Object key, JsonReader saved) {
+        Rights rights = GrantedRights.reading(saved.text("user"), saved.textMap("read"));
+        long askedNanos = System.nanoTime() - 2 * USABLE_NANOS;
+        known.put(key, new Known(rights, saved.longNumber("expiresMs"), false, askedNanos, new AtomicBoolean()));
     }
 
     /** Returns the rights of {@code --read-user}; without one, those of a caller without credentials. */

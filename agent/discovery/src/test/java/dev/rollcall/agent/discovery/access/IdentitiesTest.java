@@ -119,7 +119,9 @@ class IdentitiesTest {
     @Test
     void openRequestOutlastsAnUnansweredQuestionButNotItsCredentials() {
         Gate.Request request = new Gate.Request(Caller.AGENT.withToken("pay"), false, false, "", () -> {});
-        ReadScope scope = new ReadScope(TestGate.of(vertx, backend), request, () -> false);
+        AccessPolicy policy = new AccessPolicy(AccessPolicy.Hosts.LOCAL, true, true, false);
+        ReadScope scope =
+                new ReadScope(TestGate.of(vertx, backend, policy, new AuthenticationState(true)), request, () -> false);
         AtomicInteger checks = new AtomicInteger();
         Promise<Integer> ended = Promise.promise();
         scope.recheck(

@@ -9,10 +9,10 @@ public final class TestGate {
     private TestGate() {}
 
     public static Gate of(Vertx vertx, Backend store) {
-        return new Gate(
-                vertx,
-                AccessPolicy.DEFAULT,
-                new AgentUsers(new AuthenticationState(false), "agent", store, null, store),
-                new Metrics());
+        return of(vertx, store, AccessPolicy.DEFAULT, new AuthenticationState(false));
+    }
+
+    public static Gate of(Vertx vertx, Backend store, AccessPolicy policy, AuthenticationState state) {
+        return new Gate(vertx, policy, new AgentUsers(state, "agent", store, null, store), new Metrics());
     }
 }

@@ -165,7 +165,7 @@ class ClaimsIT {
 
     @Test
     void agentDoesNotGetTheNameOfANodeAMemberOrAnotherAgent() {
-        ok(Who.LOCAL, "PUT /v1/catalog/register {'Node':'rds','Address':'127.0.0.51'}");
+        ok(root, "PUT /v1/catalog/register {'Node':'rds','Address':'127.0.0.51'}");
         writeAgent(db, "db", "host", "127.0.0.52", new JsonArray());
         for (String name : List.of("rds", "host", "n1", "last")) {
             writeAgent(ads, "ads", name, name.equals("last") ? "127.0.0.67" : "127.0.0.66", new JsonArray());
@@ -175,7 +175,7 @@ class ClaimsIT {
         assertFalse(ok(db, "GET /v1/agents").contains(Callers.encoded("'127.0.0.66','role':'voter'")));
 
         for (String name : List.of("rds", "host", "n1")) {
-            ok(Who.LOCAL, "PUT /v1/agent/force-leave/" + name);
+            ok(root, "PUT /v1/agent/force-leave/" + name);
         }
         String agents = ok(db, "GET /v1/agents");
         assertTrue(agents.contains("127.0.0.52") && !agents.contains("127.0.0.66"), agents);
@@ -224,7 +224,7 @@ class ClaimsIT {
         ok(db, Callers.register("db-local", "local"));
         await("/v1/services/db-local", "'passing'");
         ok(
-                Who.LOCAL,
+                root,
                 "PUT /v1/catalog/register {'Node':'far','Address':'127.0.0.54','Check':{'Name':'ping','Status':'passing'}}");
         claimCheck("n1", "local-ttl", "critical");
         claimCheck("far", "ping", "critical");

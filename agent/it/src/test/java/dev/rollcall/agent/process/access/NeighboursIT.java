@@ -232,7 +232,7 @@ class NeighboursIT {
                 "PUT /v1/agent/service/register {'Name':'web','ID':'web-1','Address':'" + WEB + "','Port':"
                         + servicePort + ",'Check':{'HTTP':'" + url + "','Interval':'1s','Timeout':'30s'}}");
         send(
-                Who.LOCAL,
+                Who.withToken(asRoot("token create root")),
                 voterPort,
                 "PUT /v1/catalog/register {'Node':'rds','Address':'" + DATABASE
                         + "','Service':{'Service':'web-db','Port':" + servicePort

@@ -12,10 +12,13 @@ import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.RealEtcd;
 import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.agent.tls.Pem;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.math.BigInteger;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
@@ -24,13 +27,22 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.PrivateKey;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Date;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.bouncycastle.asn1.x509.CRLReason;
+import org.bouncycastle.cert.X509v2CRLBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509v2CRLBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -307,6 +319,44 @@ class OwnershipIT {
     }
 
     @Test
+    void revokedCertificateLosesItsOpenConnections() throws Exception {
+        Path certs = directory.resolve("certs");
+        callers.ok(voter, "certs", "init", "--hosts=" + Callers.REMOTE, "--users=alice,bob", "--directory=" + certs);
+        callers = new Callers(certs);
+        Path list = revoke(certs);
+        startVoter("--certs-dir=" + certs, "--client-crl-file=" + list);
+        List<String> alice = follow(Who.withCertificate("alice"), voter, "GET /v1/services");
+        List<String> bob = follow(Who.withCertificate("bob"), voter, "GET /v1/services");
+
+        revoke(certs, "alice");
+        Await.until("the stream ends", () -> alice.contains("ended"));
+        expect(200, Who.LOCAL, voter, Callers.register("payments", "p1"));
+        Await.until("the other one goes on", () -> bob.toString().contains("payments"));
+    }
+
+    /** Writes the list of revoked certificates. */
+    private static Path revoke(Path certs, String... users) throws Exception {
+        X509v2CRLBuilder list = new JcaX509v2CRLBuilder(certificate(certs.resolve("ca.crt")), Date.from(Instant.now()));
+        for (String user : users) {
+            BigInteger serial =
+                    certificate(certs.resolve("client-" + user + ".crt")).getSerialNumber();
+            list.addCRLEntry(serial, Date.from(Instant.now()), CRLReason.keyCompromise);
+        }
+        PrivateKey key = Pem.privateKey(Files.readAllBytes(certs.resolve("ca.key")));
+        byte[] encoded = list.build(new JcaContentSignerBuilder("SHA256withECDSA").build(key))
+                .getEncoded();
+        String text = "-----BEGIN X509 CRL-----\n" + Base64.getMimeEncoder().encodeToString(encoded)
+                + "\n-----END X509 CRL-----\n";
+        return Files.writeString(certs.resolve("revoked.crl"), text);
+    }
+
+    private static X509Certificate certificate(Path file) throws Exception {
+        try (InputStream text = Files.newInputStream(file)) {
+            return (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(text);
+        }
+    }
+
+    @Test
     void revocationEndsOpenRequests() throws Exception {
         startVoter();
         setUpUsers();
@@ -367,9 +417,13 @@ class OwnershipIT {
 
     /** Returns the lines of a stream of the sidecar, and at last "ended". */
     private List<String> follow(Who who, String request) {
+        return follow(who, sidecar, request);
+    }
+
+    private List<String> follow(Who who, int port, String request) {
         List<String> lines = new CopyOnWriteArrayList<>();
         Stream<String> body = callers.later(
-                        who, sidecar, request, HttpResponse.BodyHandlers.ofLines(), "Accept", "text/event-stream")
+                        who, port, request, HttpResponse.BodyHandlers.ofLines(), "Accept", "text/event-stream")
                 .join()
                 .body();
         Thread reader = new Thread(() -> {
@@ -672,6 +726,26 @@ class OwnershipIT {
         restartAlone(agent, n1, "\"enabled\":true");
         expect(401, Who.ANONYMOUS, sidecar, "GET /v1/agent");
         expect(401, Who.ANONYMOUS, sidecar, register);
+    }
+
+    @Test
+    void savedListsServeAGatewayWithALongLivedToken() {
+        AgentProcess n1 = startVoter();
+        setUpUsers();
+        Who gateway = token("payments");
+        Who unseen = token("payments");
+        AgentProcess agent = startSidecar();
+        expect(200, Who.LOCAL, sidecar, Callers.register("payments", "p1"));
+        String lookup = "GET /v1/services/payments";
+        Await.until("it is listed", () -> expect(200, gateway, sidecar, lookup).contains("p1"));
+        restartAlone(agent, n1, "\"enabled\":true");
+
+        callers.awaitStatus(200, gateway, sidecar, lookup);
+        expect(503, gateway, sidecar, DRAIN);
+        expect(503, unseen, sidecar, lookup);
+        expect(401, Who.ANONYMOUS, sidecar, lookup);
+        assertFalse(
+                RunningCommand.read(directory.resolve("sidecar/saved-lists")).contains(gateway.token()));
     }
 
     private void restartAlone(AgentProcess agent, AgentProcess store, String savedAnswer) {

@@ -93,11 +93,16 @@ class GatewayFilesIT {
     @BeforeAll
     static void startAgent(@TempDir Path directory, @TempDir Path ofWest) throws Exception {
         vertx = Vertx.vertx();
-        agent = new DnsAgent(directory, Map.of());
+        // A voter lends only a user that it was given.
+        String password =
+                Files.writeString(directory.resolve("agent.password"), "agent").toString();
+        agent = new DnsAgent(
+                directory, Map.of("ROLLCALL_AGENT_USER", "agent", "ROLLCALL_AGENT_PASSWORD_FILE", password));
         west = new DnsAgent(ofWest, Map.of());
         west.put("web", "w", "127.0.0.3", agent.clientPort());
         west.put("web", "w2", "127.0.0.2", agent.clientPort());
         rollcall("site", "add", "west", "--join=127.0.0.1:" + west.clientPort());
+        CALLERS.addUser(Who.LOCAL, agent.clientPort(), "agent", "READWRITE", "rollcall/", "rollcall-voters/");
         rollcall("auth", "init", "--directory=" + directory.resolve("passwords"));
         for (int host : List.of(2, 3)) {
             Await.value(vertx.createHttpServer()

@@ -25,7 +25,10 @@ record GatewayMethod(EtcdMethod method, CallMeter meter) {
     private static final class ProtoFiles {
         /** By {@link EtcdMethod#path}. */
         static final Map<String, MethodDescriptor> METHODS = Stream.of(
-                        Rpc.getDescriptor(), LockProto.getDescriptor(), ElectionProto.getDescriptor(), AccessProto.getDescriptor())
+                        Rpc.getDescriptor(),
+                        LockProto.getDescriptor(),
+                        ElectionProto.getDescriptor(),
+                        AccessProto.getDescriptor())
                 .flatMap(file -> file.getServices().stream())
                 .flatMap(service -> service.getMethods().stream())
                 .collect(Collectors.toUnmodifiableMap(

@@ -677,7 +677,12 @@ class GatewayRoutesTest {
                 recorded(store),
                 ConnectionLimits.DEFAULT,
                 clients,
-                new ServerTls(credentials::serverContext, false, name -> null, ServerTls.HANDSHAKE_TIMEOUT_MS));
+                new ServerTls(
+                        credentials::serverContext,
+                        false,
+                        name -> null,
+                        credentials::closeWhenRevoked,
+                        ServerTls.HANDSHAKE_TIMEOUT_MS));
         URI watch = URI.create("wss://127.0.0.1:" + secure + "/v3/watch");
         Messages messages = new Messages();
         WebSocket socket = HttpClient.newBuilder()

@@ -184,19 +184,33 @@ class AccessServiceTest {
 
     @Test
     void aLogoutEndsOneLoginAndIsNotListed() {
-        ok(EtcdMethod.USER_ADD, AuthUserAddRequest.newBuilder().setName("alice").setPassword("alice").build());
-        ok(EtcdMethod.USER_GRANT_ROLE, AuthUserGrantRoleRequest.newBuilder().setUser("alice").setRole("team").build());
+        ok(
+                EtcdMethod.USER_ADD,
+                AuthUserAddRequest.newBuilder()
+                        .setName("alice")
+                        .setPassword("alice")
+                        .build());
+        ok(
+                EtcdMethod.USER_GRANT_ROLE,
+                AuthUserGrantRoleRequest.newBuilder()
+                        .setUser("alice")
+                        .setRole("team")
+                        .build());
         CallContext ended = logIn("alice");
         CallContext other = logIn("alice");
         long revision = authRevision();
         TokenRevokeRequest own = TokenRevokeRequest.getDefaultInstance();
         local.call(EtcdMethod.TOKEN_REVOKE, own, TokenRevokeResponse.getDefaultInstance(), ended);
 
-        assertError(EtcdError.INVALID_AUTH_TOKEN, fail(EtcdMethod.IDENTIFY, IdentifyRequest.getDefaultInstance(), ended));
+        assertError(
+                EtcdError.INVALID_AUTH_TOKEN, fail(EtcdMethod.IDENTIFY, IdentifyRequest.getDefaultInstance(), ended));
         assertEquals("alice", identify(other).getUser());
         assertEquals(revision, authRevision());
         TokenListRequest list = TokenListRequest.newBuilder().setUser("alice").build();
-        assertEquals(0, local.call(EtcdMethod.TOKEN_LIST, list, TokenListResponse.getDefaultInstance(), root).getTokensCount());
+        assertEquals(
+                0,
+                local.call(EtcdMethod.TOKEN_LIST, list, TokenListResponse.getDefaultInstance(), root)
+                        .getTokensCount());
 
         assertError(EtcdError.USER_EMPTY, fail(EtcdMethod.TOKEN_REVOKE, own, as(null)));
         CallContext forwarded = as(new TokenFormats.Forwarded("agent", String.valueOf(other.token())).encode());
@@ -207,7 +221,9 @@ class AccessServiceTest {
 
     private CallContext logIn(String user) {
         var login = AuthenticateRequest.newBuilder().setName(user).setPassword(user);
-        return as(local.call(EtcdMethod.AUTHENTICATE, login.build(), AuthenticateResponse.getDefaultInstance(), as(null)).getToken());
+        return as(
+                local.call(EtcdMethod.AUTHENTICATE, login.build(), AuthenticateResponse.getDefaultInstance(), as(null))
+                        .getToken());
     }
 
     private long authRevision() {
