@@ -12,7 +12,7 @@ import dev.rollcall.agent.discovery.registration.Registrar;
 import dev.rollcall.agent.discovery.registration.Rules;
 import dev.rollcall.agent.discovery.sites.SiteConnector;
 import dev.rollcall.agent.http.discovery.AgentListRoutes;
-import dev.rollcall.agent.http.discovery.InstanceRoutes;
+import dev.rollcall.agent.http.instances.InstanceRoutes;
 import dev.rollcall.common.heap.HeapPool;
 import dev.rollcall.common.heap.HeapPool.Part;
 import dev.rollcall.common.heap.HeapShares;

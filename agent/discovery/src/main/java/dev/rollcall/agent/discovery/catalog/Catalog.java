@@ -193,6 +193,12 @@ public final class Catalog {
         return hasOnlySaved() ? Future.succeededFuture(savedSelections.of(table.snapshot())) : all();
     }
 
+    /** Like {@link #allOrSaved}, but selects the services that have rules, with or without instances. */
+    public Future<Selection> withRules() {
+        return allOrSaved()
+                .map(all -> all.paged() ? all : all.with(table.snapshot().withRules()));
+    }
+
     /** Returns the catalog of a linked site, which has no index and asks no voter; this one for any other name. */
     public Future<Catalog> site(String name) {
         if (name.equals(SiteDirectory.ALL) && !table.directory().links().isEmpty()) {

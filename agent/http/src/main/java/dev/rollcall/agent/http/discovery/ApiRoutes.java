@@ -4,9 +4,11 @@ import dev.rollcall.agent.api.http.AllowedMethods;
 import dev.rollcall.agent.api.http.CrossOriginFilter;
 import dev.rollcall.agent.api.http.Parameters;
 import dev.rollcall.agent.api.http.Problem;
+import dev.rollcall.agent.api.http.RequestFailures;
 import dev.rollcall.agent.api.http.body.BodyReader;
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.Gate;
+import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
@@ -21,6 +23,8 @@ import java.util.List;
  * @param failure responds to a failed request
  */
 public record ApiRoutes(Router router, Gate gate, Handler<RoutingContext> failure) {
+    public static final int MAX_BODY_BYTES = 64 << 10;
+
     /** What selects instances or events on some route of this API or of Consul's. A read that drops one returns too much. */
     private static final List<String> SELECTORS =
             List.of(("tag tags zone meta port site filter search all standby rules service"
@@ -33,13 +37,22 @@ public record ApiRoutes(Router router, Gate gate, Handler<RoutingContext> failur
         this(router, gate, DiscoveryRoutes::fail);
     }
 
+    /** Returns routes with the error responses of changes to instances. */
+    public static ApiRoutes ofInstances(Router router, Gate gate) {
+        return new ApiRoutes(
+                router,
+                gate,
+                context -> RequestFailures.respond(
+                        context, DiscoveryErrors.ofChange(context.failure()), MAX_BODY_BYTES, Problem::send));
+    }
+
     /** Mounts a path that has only GET and HEAD. */
     public void readOnly(String path, Parameters parameters, Handler<RoutingContext> handler) {
         read(path, parameters, handler);
         refuseOthers(path, "GET, HEAD");
     }
 
-    void read(String path, Parameters parameters, Handler<RoutingContext> handler) {
+    public void read(String path, Parameters parameters, Handler<RoutingContext> handler) {
         Parameters taken = withToken(parameters).refusing(SELECTORS);
         router.get(path)
                 .method(HttpMethod.HEAD)
@@ -57,7 +70,7 @@ public record ApiRoutes(Router router, Gate gate, Handler<RoutingContext> failur
     }
 
     /** Mounts a change whose handler reads the body, and refuses the fields that it does not know. */
-    void changeWithBody(HttpMethod method, String path, Parameters parameters, Handler<RoutingContext> handler) {
+    public void changeWithBody(HttpMethod method, String path, Parameters parameters, Handler<RoutingContext> handler) {
         guarded(method, path, parameters).handler(handler);
     }
 

@@ -26,7 +26,7 @@ record ConnectionRoute(Registrar registrar, Gate gate, AtomicInteger streams, Di
     private static final String PATH = "/v1/services/:name/instances/:id/connection";
 
     void mountOn(Router router) {
-        ApiRoutes api = new ApiRoutes(router, gate, InstanceRoutes::fail);
+        ApiRoutes api = ApiRoutes.ofInstances(router, gate);
         api.change(HttpMethod.GET, PATH, Parameters.NONE, this::open);
         api.refuseOthers(PATH, "GET");
     }

@@ -182,7 +182,7 @@ public final class DiscoveryRoutes {
         api.readOnly("/resolve", Parameters.of("name", "type"), this::resolve);
         new ConnectionRoute(agent.registrar(), gate, streams, limits).mountOn(router);
         api.changeWithBody(HttpMethod.POST, "/v1/agent/drain", Parameters.of("wait"), withBody(agent::drain));
-        new ApiRoutes(router, gate, InstanceRoutes::fail)
+        ApiRoutes.ofInstances(router, gate)
                 .changeWithBody(HttpMethod.POST, "/v1/agent/handover", Parameters.NONE, withBody(agent::handover));
         String confirm = "/v1/services/:name/confirm";
         api.change(HttpMethod.POST, confirm, Parameters.NONE, new LossConfirmationHandler(lookup)::confirm);
@@ -259,7 +259,7 @@ public final class DiscoveryRoutes {
         if (isStream(context) || LIST.names().stream().anyMatch(context.queryParams()::contains)) {
             throw new RejectedException(400, "the list of rules takes no other parameter, and is no event stream");
         }
-        new RuledServices(lookup, catalog, ApiRequest.of(context))
+        new RuledServices(catalog, ApiRequest.of(context))
                 .read()
                 .onSuccess(all -> send(context, lookups, all.body(), all.incomplete()))
                 .onFailure(context::fail);
@@ -605,7 +605,7 @@ public final class DiscoveryRoutes {
         return jsonHead(context).putHeader("Age", Long.toString(ageSeconds));
     }
 
-    static void json(RoutingContext context, JsonObject body) {
+    public static void json(RoutingContext context, JsonObject body) {
         jsonHead(context).end(Bodies.of(context, body.encode()));
     }
 

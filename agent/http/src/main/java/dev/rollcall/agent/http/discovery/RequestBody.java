@@ -12,15 +12,15 @@ import java.time.Duration;
 import java.util.List;
 
 /** A JSON object of a request to {@code /v1}. */
-final class RequestBody extends JsonReader {
+public final class RequestBody extends JsonReader {
 
     /** @param fields all others are refused, so that a misspelt one is not ignored */
-    RequestBody(JsonObject json, List<String> fields) {
+    public RequestBody(JsonObject json, List<String> fields) {
         super(json);
         allowOnly(fields);
     }
 
-    static RequestBody parse(Buffer body, List<String> fields) {
+    public static RequestBody parse(Buffer body, List<String> fields) {
         JsonObject json = parseObject("the body", body.length() == 0 ? "{}" : body.toString());
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(json.encode())) {
             throw invalid("a text contains half of a surrogate pair");
@@ -39,11 +39,11 @@ final class RequestBody extends JsonReader {
         }
     }
 
-    static RejectedException invalid(String problem) {
+    public static RejectedException invalid(String problem) {
         return new RejectedException(400, problem);
     }
 
-    Duration duration(String field, Duration defaultValue) {
+    public Duration duration(String field, Duration defaultValue) {
         String text = text(field);
         Duration duration = !has(field)
                 ? defaultValue

@@ -5,7 +5,6 @@ import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.Selection;
 import dev.rollcall.registry.model.ServiceRules;
-import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.InstancePages;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -14,17 +13,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** Lists the services that have rules and that a request may read. A rule outlives the instances, and applies to the next ones. */
-record RuledServices(EndpointTable table, Catalog catalog, ApiRequest request) {
+record RuledServices(Catalog catalog, ApiRequest request) {
     record Listing(ListBody<?> body, boolean incomplete) {}
 
     Future<Listing> read() {
-        return catalog.allOrSaved().compose(all -> all.paged() ? fromStore(all) : fromTable(all));
+        return catalog.withRules().compose(all -> all.paged() ? fromStore(all) : fromTable(all));
     }
 
     private Future<Listing> fromTable(Selection all) {
-        return all.with(table.snapshot().withRules())
-                .readable(request)
-                .map(some -> new Listing(ResponseBodies.services(some), some.incomplete()));
+        return all.readable(request).map(some -> new Listing(ResponseBodies.services(some), some.incomplete()));
     }
 
     /** The entries have no numbers of instances, which this agent does not hold. */

@@ -19,13 +19,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Shows how the traffic of a service is divided, as its endpoints and their weights decide it for a client without a zone. */
-final class TrafficReport {
+public final class TrafficReport {
     private final ServiceView view;
     private final Split split;
     private final Map<String, Integer> weightsById = new HashMap<>();
     private final long total;
 
-    TrafficReport(ServiceView view) {
+    public TrafficReport(ServiceView view) {
         this.view = view;
         this.split = view.rules().split();
         this.total = weightOf(view.endpoints());
@@ -52,7 +52,7 @@ final class TrafficReport {
     }
 
     /** Returns the rule of failover that applies to a service, and the sites that it uses now. */
-    static JsonObject ofFailover(ServiceView view, SiteDirectory sites) {
+    public static JsonObject ofFailover(ServiceView view, SiteDirectory sites) {
         return JsonObject.of("service", view.name())
                 .put("failover", sites.failoverOf(view.rules()).encode())
                 .put("default", view.rules().failover() == null)
@@ -61,7 +61,7 @@ final class TrafficReport {
     }
 
     /** Returns the rule that keeps failing instances, and the numbers that show whether it applies. */
-    static JsonObject ofProtect(ServiceView view) {
+    public static JsonObject ofProtect(ServiceView view) {
         JsonObject json = JsonObject.of(
                         "service", view.name(), "below", view.rules().protectBelow())
                 .put("healthy", count(view.instances(), one -> one.status().getsTraffic()))
@@ -106,7 +106,7 @@ final class TrafficReport {
     }
 
     /** Returns the split with the actual share of each part, and with what an operator may not expect of it. */
-    JsonObject ofSplit() {
+    public JsonObject ofSplit() {
         JsonArray parts = new JsonArray();
         JsonArray warnings = new JsonArray();
         Set<String> tags = split.percents().keySet();

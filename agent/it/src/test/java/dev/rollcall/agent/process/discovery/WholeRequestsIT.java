@@ -8,6 +8,7 @@ import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
+import dev.rollcall.agent.process.TestCluster;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -178,13 +179,26 @@ class WholeRequestsIT {
     }
 
     @Test
-    void commandsListTheRulesOfServicesWithoutInstances() {
+    void commandsListTheRulesOfServicesWithoutInstances(@TempDir Path directory) {
         ok("PUT /v1/services/later/split {'split':{'canary':10},'force':true}");
         ok("PUT /v1/services/later/protect {'below':50}");
         ok("PUT /v1/services/later/failover {'to':['west'],'force':true}");
         for (String command : List.of("split", "protect", "failover")) {
             String output = run(command);
             assertTrue(output.contains("later"), output);
+        }
+        int port = TestCluster.ports(1).get(0);
+        List<String> flags = List.of(
+                "--name=used",
+                "--data-dir=" + directory.resolve("used"),
+                "--listen-client-urls=http://127.0.0.1:" + port,
+                "--join=127.0.0.1:" + agent.clientPort(),
+                "--hold-used-only");
+        try (AgentProcess sidecar = new AgentProcess("used", directory, flags)) {
+            sidecar.start();
+            new AgentMonitor(port).awaitReady();
+            assertTrue(
+                    CALLERS.ok(port, "split", "--endpoints=127.0.0.1:" + port).contains("later"));
         }
         String doctor = run("doctor");
         assertTrue(doctor.contains("later has no instances"), doctor);

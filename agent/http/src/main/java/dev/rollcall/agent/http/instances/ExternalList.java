@@ -1,9 +1,10 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.http.instances;
 
 import dev.rollcall.agent.api.http.PartStream;
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.ReadScope;
+import dev.rollcall.agent.http.discovery.DiscoveryRoutes;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.external.ExternalServices.Entry;

@@ -1,23 +1,23 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.http.instances;
 
 import static dev.rollcall.agent.api.http.Parameters.NONE;
 import static dev.rollcall.agent.http.discovery.DiscoveryRoutes.serviceOf;
 
 import dev.rollcall.agent.api.http.LookupShortcut;
 import dev.rollcall.agent.api.http.Parameters;
-import dev.rollcall.agent.api.http.Problem;
-import dev.rollcall.agent.api.http.RequestFailures;
 import dev.rollcall.agent.api.http.body.BodyMemory;
 import dev.rollcall.agent.api.http.body.BodyReader;
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.Permit;
-import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
 import dev.rollcall.agent.discovery.definition.ServiceConfig;
 import dev.rollcall.agent.discovery.registration.ExternalRegistrar;
 import dev.rollcall.agent.discovery.registration.Registrar;
 import dev.rollcall.agent.discovery.registration.Rules;
+import dev.rollcall.agent.http.discovery.ApiRoutes;
+import dev.rollcall.agent.http.discovery.DiscoveryRoutes;
+import dev.rollcall.agent.http.discovery.RequestBody;
 import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.local.ExternalService;
@@ -56,7 +56,6 @@ import org.jspecify.annotations.Nullable;
 /** Routes that register and change instances and their traffic: {@code /v1/services/{name}/instances/{id}},
  * the rules of a service and {@code /v1/external}. */
 public final class InstanceRoutes {
-    private static final int MAX_BODY_BYTES = 64 << 10;
     private static final int MAX_DEFINITION_BYTES = 512 << 10;
     private static final String INSTANCE = "/v1/services/:name/instances/:id";
     private static final String CHECK = INSTANCE + "/checks/:check";
@@ -71,7 +70,7 @@ public final class InstanceRoutes {
     private final Rules rules;
     private final Gate gate;
     private final BodyMemory memory = new BodyMemory(HeapShares.ofThisProcess().instanceRequestBytes());
-    private final BodyReader bodies = new BodyReader(memory, MAX_BODY_BYTES);
+    private final BodyReader bodies = new BodyReader(memory, ApiRoutes.MAX_BODY_BYTES);
     private final BodyReader definitions = new BodyReader(memory, MAX_DEFINITION_BYTES);
 
     public InstanceRoutes(Registrar registrar, ExternalRegistrar external, Rules rules, Gate gate) {
@@ -87,7 +86,7 @@ public final class InstanceRoutes {
     }
 
     private void mountRegistration(Router router) {
-        api(router)
+        ApiRoutes.ofInstances(router, gate)
                 .changeWithBody(
                         HttpMethod.PUT,
                         INSTANCE,
@@ -95,12 +94,8 @@ public final class InstanceRoutes {
                         json(context -> definitions.read(context, body -> put(context, body))));
     }
 
-    private ApiRoutes api(Router router) {
-        return new ApiRoutes(router, gate, InstanceRoutes::fail);
-    }
-
     public void mountOn(Router router) {
-        ApiRoutes api = api(router);
+        ApiRoutes api = ApiRoutes.ofInstances(router, gate);
         mountRegistration(router);
         api.change(HttpMethod.DELETE, INSTANCE, NONE, json(this::delete));
         api.refuseOthers(INSTANCE, "PUT, DELETE");
@@ -328,10 +323,6 @@ public final class InstanceRoutes {
         String service = serviceOf(context);
         return external.deregister(permit(context), service, context.pathParam("id"))
                 .map(id -> JsonObject.of("service", service, "id", id));
-    }
-
-    static void fail(RoutingContext context) {
-        RequestFailures.respond(context, DiscoveryErrors.ofChange(context.failure()), MAX_BODY_BYTES, Problem::send);
     }
 
     private static Permit permit(RoutingContext context) {

@@ -1,9 +1,12 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.http.instances;
 
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.registration.Rules;
+import dev.rollcall.agent.http.discovery.DiscoveryRoutes;
+import dev.rollcall.agent.http.discovery.RequestBody;
+import dev.rollcall.agent.http.discovery.TrafficReport;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.JsonReader;

@@ -1,6 +1,7 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.http.instances;
 
 import dev.rollcall.agent.discovery.definition.ServiceConfig;
+import dev.rollcall.agent.http.discovery.RequestBody;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.model.CheckAction;
