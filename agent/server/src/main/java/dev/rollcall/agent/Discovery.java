@@ -33,7 +33,9 @@ import dev.rollcall.agent.http.discovery.DiscoveryRoutes;
 import dev.rollcall.agent.http.discovery.ForecastRoutes;
 import dev.rollcall.agent.http.discovery.SiteRoutes;
 import dev.rollcall.agent.http.history.HistoryRoutes;
+import dev.rollcall.agent.join.ContainerNat;
 import dev.rollcall.agent.join.ListOwner;
+import dev.rollcall.agent.join.LocalBridges;
 import dev.rollcall.agent.join.SavedAuthentication;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.keyvalue.VoterQueue;
@@ -438,7 +440,8 @@ final class Discovery {
             hostAddress = address;
             operations.nodes().selfChanged();
         }
-        registry.services().setHostAddress(address);
+        registry.services().setHostAddress(address, ContainerNat.HERE.ofInstances(address, seenAs));
+        registry.table().setHidden(new LocalBridges(hostAddress, seenAs));
         operations.setSeenAs(seenAs);
         if (address == null || HostAddress.isLoopback(address)) {
             return;

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.util.HashMap;
 import java.util.Map;
@@ -13,11 +14,17 @@ final class HostAddresses {
     private final Map<String, String> replacements = new HashMap<>();
     private @Nullable String host;
     private String lastKnown = "";
+    private String seenAs = "";
 
     /** @param address address of services without a configured one; null while it is unknown */
     void setHost(@Nullable String address) {
         host = address;
         lastKnown = address == null ? lastKnown : address;
+    }
+
+    /** See {@link ServiceAttributes#seenAs}. */
+    void setSeenAs(String address) {
+        seenAs = address;
     }
 
     /** Returns the last known address of this host; empty if there has been none. */
@@ -45,7 +52,11 @@ final class HostAddresses {
     ServiceDefinition complete(ServiceDefinition declared) {
         String configured = declared.address();
         if (configured == null) {
-            return host == null ? null : declared.at(host);
+            return host == null
+                    ? null
+                    : declared.at(host).toBuilder()
+                            .attributes(given -> given.withSeenAs(seenAs))
+                            .build();
         }
         String address = replacements.getOrDefault(configured, configured);
         return declared.withAddress(address).at(address);

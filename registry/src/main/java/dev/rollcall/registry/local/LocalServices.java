@@ -230,7 +230,14 @@ public final class LocalServices {
      * @param address host name or IP address; null while it is unknown, which suspends writes for these services
      */
     public void setHostAddress(@Nullable String address) {
+        setHostAddress(address, "");
+    }
+
+    /** Like {@link #setHostAddress(String)}, with the {@link dev.rollcall.registry.model.ServiceAttributes#seenAs} of that address. */
+    @API(status = API.Status.INTERNAL)
+    public void setHostAddress(@Nullable String address, String seenAs) {
         loop.run(() -> {
+            shared.addresses().setSeenAs(seenAs);
             shared.addresses().setHost(address);
             registrations.refresh();
         });

@@ -97,6 +97,26 @@ class DisastersTest {
     }
 
     @Test
+    void unreachableGuessesFailOverOrStayAsTheLastResort() {
+        east.guessed.addAll(List.of("e1", "e2", "e3"));
+        east.guessed.forEach(id -> east.set("web", id, Status.PASSING));
+        expect(5_000, "e1 e2 e3");
+        kill(Outcome.FAIL, "e1", "e2", "e3");
+        expect(6_000, "w1");
+        west.set("web", "w1", Status.CRITICAL);
+        expect(5_000, "e1 e2 e3");
+    }
+
+    @Test
+    void anOpenPortOnALocalBridgeProvesNothing() {
+        east.guessed.add("e1");
+        east.nodes.forEach(
+                node -> node.table.setHidden(instance -> instance.id().equals("e1")));
+        east.set("web", "e1", Status.PASSING);
+        expect(500, "e2 e3");
+    }
+
+    @Test
     void suspectsHoldBackNoFailover() {
         expire("e1", "e2", "e3");
         expect(500, "e1? e2? e3? w1");

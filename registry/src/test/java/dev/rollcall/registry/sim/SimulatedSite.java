@@ -12,6 +12,7 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.LinkState;
+import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
@@ -59,6 +60,8 @@ final class SimulatedSite {
 
     /** The sites whose instances cannot be reached from this one. */
     final Set<String> unreachable = new HashSet<>();
+    /** The ids of the instances whose records say that their address is a guess. */
+    final Set<String> guessed = new HashSet<>();
 
     /** That of the nodes that start from now on. */
     Protection protection = Protection.ON;
@@ -257,7 +260,9 @@ final class SimulatedSite {
                 .address(id + "." + service + "." + name, 80)
                 .status(status)
                 .tags(List.of(tags))
-                .details(InstanceDetails.NONE.withFailure(failure))
+                .details(InstanceDetails.NONE
+                        .withFailure(failure)
+                        .withAttributes(ServiceAttributes.NONE.withSeenAs(guessed.contains(id) ? "10.0.0.9" : "")))
                 .build();
         KeyValue.Grant lease = store.keys.grant(1_000_000).result();
         if (lease == null) {

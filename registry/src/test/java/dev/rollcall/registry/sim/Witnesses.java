@@ -129,6 +129,8 @@ final class Witnesses {
             }
             recover();
         }
+        guessAddress(servers.get(random.nextInt(servers.size())));
+        recover();
         require(idle.table.probes() == 0, idle, "has probed a service that it does not use");
     }
 
@@ -162,6 +164,24 @@ final class Witnesses {
                     node -> require(listed(node).equals(Set.of(survivor.id)), node, "lists a vanished host"));
             events.run(TICK_MS);
         }
+    }
+
+    /** Invariant: a guessed address loses its traffic where probes fail, and has it wherever and whenever they succeed. */
+    private void guessAddress(Server server) {
+        trace(server.id + " guesses its address");
+        site.guessed.add(server.id);
+        server.write(Status.PASSING, Failure.NONE);
+        events.run(TTL_MS);
+        trace(server.id + " has no route");
+        server.die(random.nextBoolean() ? Outcome.FAIL : Outcome.REFUSED);
+        events.run(6_000 + SLACK_MS + random.nextLong(2 * TTL_MS));
+        site.nodes.forEach(node -> require(!listed(node).contains(server.id), node, "still lists " + server.id));
+        trace(server.id + " has a route");
+        site.dead.remove(site.hostPort(SERVICE, server.id));
+        server.servesSinceMs = events.nowMs();
+        events.run(TTL_MS);
+        site.guessed.remove(server.id);
+        server.write(Status.PASSING, Failure.NONE);
     }
 
     private void loseAgentAlone(Server server) {

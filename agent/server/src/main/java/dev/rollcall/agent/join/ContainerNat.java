@@ -3,11 +3,10 @@ package dev.rollcall.agent.join;
 import dev.rollcall.agent.base.net.HostAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Where this process runs, which decides what it means that a member sees it at another address than its own. */
-enum ContainerNat {
+public enum ContainerNat {
     /** Its host translates its address, which other hosts cannot reach. */
     DOCKER,
     /** Nodes translate the addresses of pods on some routes, although they are reachable. */
@@ -15,10 +14,7 @@ enum ContainerNat {
     /** A load balancer in front of the members also translates, so only an address of a container's bridge counts. */
     UNKNOWN;
 
-    static final ContainerNat HERE = detect();
-
-    /** The first networks that Docker and Podman create. */
-    private static final Pattern BRIDGES = Pattern.compile("(172\\.(1[7-9]|2\\d)|10\\.8[89])\\..*");
+    public static final ContainerNat HERE = detect();
 
     private static ContainerNat detect() {
         if (System.getenv("KUBERNETES_SERVICE_HOST") != null) {
@@ -37,16 +33,23 @@ enum ContainerNat {
         String seen = caller.replaceAll("^\\[|]?:\\d+$", "");
         boolean translated = local != null
                 && HostAddress.isExternal(local)
-                && (this == DOCKER || (this == UNKNOWN && isOfBridge(local)))
+                && (this == DOCKER || (this == UNKNOWN && HostAddress.isOfContainerBridge(local)))
                 && !seen.equals(local)
                 && HostAddress.isExternal(seen)
                 && !HostAddress.isAssigned(seen)
                 // That is the proxy of a published port, which hides the host.
-                && !(isOfBridge(seen) && seen.endsWith(".0.1"));
+                && !(HostAddress.isOfContainerBridge(seen) && seen.endsWith(".0.1"));
         return translated ? seen : "";
     }
 
-    private static boolean isOfBridge(String address) {
-        return BRIDGES.matcher(address).matches();
+    /**
+     * Returns the {@link dev.rollcall.registry.model.ServiceAttributes#seenAs} of the instances at this agent's address. The address
+     * of a bridge is a guess also without a translation, which a member on the same host does not see, and etcd does not report.
+     *
+     * @param seenAs the result of {@link #seenAs}
+     */
+    public String ofInstances(@Nullable String address, String seenAs) {
+        boolean onBridge = this == DOCKER && address != null && HostAddress.isOfContainerBridge(address);
+        return seenAs.isEmpty() && onBridge ? String.valueOf(address) : seenAs;
     }
 }

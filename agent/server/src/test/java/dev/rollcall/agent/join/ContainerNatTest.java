@@ -2,6 +2,7 @@ package dev.rollcall.agent.join;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,5 +24,43 @@ class ContainerNatTest {
     void reportsOnlyTheTranslationOfAContainer(
             String name, String local, String caller, ContainerNat place, String seen) {
         assertEquals(seen, place.seenAs(local, caller), name);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "172.17.0.2, 10.0.0.5, UNKNOWN, 10.0.0.5",
+        "172.17.0.2, '',       DOCKER,  172.17.0.2",
+        "172.17.0.2, '',       UNKNOWN, ''",
+        "10.0.0.5,   '',       DOCKER,  ''",
+        ",           '',       DOCKER,  ''"
+    })
+    void marksTheAddressOfABridge(String address, String seenAs, ContainerNat place, String marked) {
+        assertEquals(marked, place.ofInstances(address, seenAs));
+    }
+
+    /** The instance is at 172.17.0.2. */
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "host with its own bridge,   10.0.0.5,   10.0.0.6,   '',       172.17.0.1, UNKNOWN, true",
+        "host of the container,      10.0.0.5,   10.0.0.5,   '',       172.17.0.1, UNKNOWN, false",
+        "host with another subnet,   10.0.0.5,   10.0.0.6,   '',       172.18.0.1, UNKNOWN, false",
+        "unknown host,               172.17.0.2, 10.0.0.6,   '',       172.17.0.1, UNKNOWN, false",
+        "overlay network,            10.0.0.5,   10.0.0.6,   '',       172.17.4.1, UNKNOWN, false",
+        "container on another host,  10.0.0.5,   172.17.0.3, 10.0.0.6, 172.17.0.3, DOCKER,  true",
+        "container on the same host, 10.0.0.5,   172.17.0.3, 10.0.0.5, 172.17.0.3, DOCKER,  false",
+        "the same address,           10.0.0.5,   172.17.0.2, 10.0.0.6, 172.17.0.2, UNKNOWN, true",
+        "two load balancers,         10.0.0.5,   172.17.0.3, 10.0.0.6, 172.17.0.3, UNKNOWN, false",
+        "member behind a balancer,   10.0.0.5,   172.17.0.1, '',       172.17.0.1, UNKNOWN, false"
+    })
+    void aLocalBridgeHidesOnlyTheContainersOfOtherHosts(
+            String name,
+            String seenAs,
+            String own,
+            String ownSeenAs,
+            String onSubnet,
+            ContainerNat place,
+            boolean hidden) {
+        var local = List.of(new LocalBridges.Subnet(own, 32), new LocalBridges.Subnet(onSubnet, 16));
+        assertEquals(hidden, new LocalBridges(own, ownSeenAs).hides("172.17.0.2", seenAs, local, place), name);
     }
 }

@@ -599,6 +599,12 @@ public final class EndpointTable implements Lookup {
         });
     }
 
+    /** Sets the instances whose guessed address leads to another container on this host. The table's loop runs the test. */
+    @API(status = API.Status.INTERNAL)
+    public void setHidden(Predicate<Instance> instances) {
+        loop.run(() -> review.setHidden(instances));
+    }
+
     @API(status = API.Status.INTERNAL)
     public DoubtReport doubts() {
         return review.report;
@@ -718,7 +724,8 @@ public final class EndpointTable implements Lookup {
             sites.review();
             publish(services, reset);
             suspects.follow();
-            if (model.corrections.takeReappeared()) {
+            if (model.corrections.takeReappeared()
+                    || services.stream().anyMatch(model.corrections.unconfirmed()::hasGuessedAddresses)) {
                 review.runSoon();
             }
             omissions.changed();

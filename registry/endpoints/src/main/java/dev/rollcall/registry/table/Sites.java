@@ -21,7 +21,6 @@ import dev.rollcall.registry.table.records.StoredLists;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -205,7 +204,7 @@ public final class Sites {
 
     private void copiesChanged(EndpointTable table, Set<String> services) {
         refresh(services);
-        if (!Collections.disjoint(table.model.corrections.unconfirmed().servicesWithSuspects(), services)) {
+        if (services.stream().anyMatch(table.model.corrections.unconfirmed()::concerns)) {
             local.review.runSoon();
         }
     }

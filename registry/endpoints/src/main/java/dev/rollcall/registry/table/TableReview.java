@@ -5,6 +5,7 @@ import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.corrections.Corrections;
 import dev.rollcall.registry.table.corrections.MassLossProtection;
 import dev.rollcall.registry.table.corrections.ProbeRound;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -104,6 +106,12 @@ final class TableReview {
             if (!closed && records.agentMissing(key, missing, loop.monotonicMs())) {
                 runSoon();
             }
+        }
+    }
+
+    void setHidden(Predicate<Instance> instances) {
+        if (round != null) {
+            round.setHidden(instances);
         }
     }
 

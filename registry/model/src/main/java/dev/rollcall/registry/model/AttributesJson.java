@@ -12,6 +12,8 @@ import java.util.List;
  * that object from the definition of an external service to its record.
  */
 final class AttributesJson {
+    private static final int MAX_IP_TEXT = 45;
+
     private AttributesJson() {}
 
     /** Adds the fields that lookups show. */
@@ -34,6 +36,7 @@ final class AttributesJson {
         if (!attributes.eurekaExtension().isEmpty()) {
             json.put("eureka", new JsonObject(attributes.eurekaExtension()));
         }
+        putText(json, "seenAs", attributes.seenAs());
         return attributes.addressInherited() ? json.put("addressInherited", true) : json;
     }
 
@@ -48,6 +51,7 @@ final class AttributesJson {
         return ServiceAttributes.NONE
                 .withAddressInherited(Boolean.TRUE.equals(json.getValue("addressInherited")))
                 .withEurekaExtension(json.getValue("eureka") instanceof JsonObject eureka ? text(eureka) : "")
+                .withSeenAs(json.getValue("seenAs") instanceof String seen && seen.length() <= MAX_IP_TEXT ? seen : "")
                 .withCheckTags(checkTags)
                 .withWarmUp(WarmUp.decode(json.getValue("warmUp")))
                 .withPorts(NamedPorts.usable(json.getValue("ports")));

@@ -22,7 +22,8 @@ public record Doubt(Reason reason, Reach reach) {
         LINK_LOST("the link to the site is lost"),
         SAVED("this agent has read the list from its disk"),
         OWN_CHECK("the store lacks the latest status from this agent"),
-        AGENT_MISSING("its agent is missing");
+        AGENT_MISSING("its agent is missing"),
+        ADDRESS_GUESSED("its address is that of a container: register the address of its host and the published port");
 
         private final String explanation;
 
@@ -49,10 +50,12 @@ public record Doubt(Reason reason, Reach reach) {
         SILENT,
         REFUSED,
         /** It accepts connections after it was dead for its TTL, so another program may have its address. */
-        REOPENED;
+        REOPENED,
+        /** Its address leads to a bridge of this host, and the instance runs on another host. */
+        HIDDEN;
 
         public boolean hasFailed() {
-            return this == SILENT || this == REFUSED || this == REOPENED;
+            return this != UNKNOWN && this != REACHED;
         }
     }
 

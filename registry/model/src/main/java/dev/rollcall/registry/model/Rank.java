@@ -54,9 +54,11 @@ public enum Rank {
             case UNPROVEN -> "no probe has reached it, and " + doubt;
             case SILENT -> "it does not respond to connections, and " + doubt;
             case REFUSED ->
-                instance.details().doubt().reach() == Doubt.Reach.REOPENED
-                        ? "it was dead for its TTL, so another program may have its address, and " + doubt
-                        : "it refuses connections, and " + doubt;
+                switch (instance.details().doubt().reach()) {
+                    case REOPENED -> "it was dead for its TTL, so another program may have its address, and " + doubt;
+                    case HIDDEN -> "a bridge of this host has the same subnet, and " + doubt;
+                    default -> "it refuses connections, and " + doubt;
+                };
             case NONE -> status.getsTraffic() ? "its address is invalid" : "it is " + status.text();
         };
     }

@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param site see {@link Instance#site}
  * @param warmUp see {@link ServiceDefinition.Builder#warmUp}
  * @param eurekaExtension a JSON object that only the adapter for Eureka's API reads; empty for none
+ * @param seenAs empty unless the address is a guess on the bridge of a container, which other hosts may not reach. Then it is the
+ *     address at which they see the container, or the address of the instance if no translation is known
  */
 public record ServiceAttributes(
         String name,
@@ -33,7 +35,8 @@ public record ServiceAttributes(
         String wanAddress,
         String site,
         WarmUp warmUp,
-        String eurekaExtension) {
+        String eurekaExtension,
+        String seenAs) {
     public static final ServiceAttributes NONE =
             new ServiceAttributes("", "", null, false, "", Map.of(), List.of(), "", "");
 
@@ -53,7 +56,19 @@ public record ServiceAttributes(
             List<String> checkTags,
             String wanAddress,
             String site) {
-        this(name, id, weights, addressInherited, consulExtension, ports, checkTags, wanAddress, site, WarmUp.NONE, "");
+        this(
+                name,
+                id,
+                weights,
+                addressInherited,
+                consulExtension,
+                ports,
+                checkTags,
+                wanAddress,
+                site,
+                WarmUp.NONE,
+                "",
+                "");
     }
 
     @API(status = API.Status.INTERNAL)
@@ -69,7 +84,8 @@ public record ServiceAttributes(
                 wanAddress,
                 site,
                 newWarmUp,
-                eurekaExtension);
+                eurekaExtension,
+                seenAs);
     }
 
     public ServiceAttributes withNames(String newName, String newId) {
@@ -84,7 +100,8 @@ public record ServiceAttributes(
                 wanAddress,
                 site,
                 warmUp,
-                eurekaExtension);
+                eurekaExtension,
+                seenAs);
     }
 
     public ServiceAttributes withWeights(@Nullable StatusWeights newWeights) {
@@ -99,7 +116,8 @@ public record ServiceAttributes(
                 wanAddress,
                 site,
                 warmUp,
-                eurekaExtension);
+                eurekaExtension,
+                seenAs);
     }
 
     public ServiceAttributes withAddressInherited(boolean inherited) {
@@ -114,18 +132,41 @@ public record ServiceAttributes(
                 wanAddress,
                 site,
                 warmUp,
-                eurekaExtension);
+                eurekaExtension,
+                seenAs);
     }
 
     public ServiceAttributes withConsulExtension(String json) {
         return new ServiceAttributes(
-                name, id, weights, addressInherited, json, ports, checkTags, wanAddress, site, warmUp, eurekaExtension);
+                name,
+                id,
+                weights,
+                addressInherited,
+                json,
+                ports,
+                checkTags,
+                wanAddress,
+                site,
+                warmUp,
+                eurekaExtension,
+                seenAs);
     }
 
     @API(status = API.Status.INTERNAL)
     public ServiceAttributes withEurekaExtension(String json) {
         return new ServiceAttributes(
-                name, id, weights, addressInherited, consulExtension, ports, checkTags, wanAddress, site, warmUp, json);
+                name,
+                id,
+                weights,
+                addressInherited,
+                consulExtension,
+                ports,
+                checkTags,
+                wanAddress,
+                site,
+                warmUp,
+                json,
+                seenAs);
     }
 
     public ServiceAttributes withPorts(Map<String, Integer> newPorts) {
@@ -140,7 +181,8 @@ public record ServiceAttributes(
                 wanAddress,
                 site,
                 warmUp,
-                eurekaExtension);
+                eurekaExtension,
+                seenAs);
     }
 
     public ServiceAttributes withWanAddress(String address) {
@@ -155,7 +197,25 @@ public record ServiceAttributes(
                 address,
                 site,
                 warmUp,
-                eurekaExtension);
+                eurekaExtension,
+                seenAs);
+    }
+
+    @API(status = API.Status.INTERNAL)
+    public ServiceAttributes withSeenAs(String address) {
+        return new ServiceAttributes(
+                name,
+                id,
+                weights,
+                addressInherited,
+                consulExtension,
+                ports,
+                checkTags,
+                wanAddress,
+                site,
+                warmUp,
+                eurekaExtension,
+                address);
     }
 
     ServiceAttributes withSite(String from) {
@@ -170,7 +230,8 @@ public record ServiceAttributes(
                 wanAddress,
                 from,
                 warmUp,
-                eurekaExtension);
+                eurekaExtension,
+                seenAs);
     }
 
     public ServiceAttributes withCheckTags(List<String> tags) {
@@ -185,7 +246,8 @@ public record ServiceAttributes(
                 wanAddress,
                 site,
                 warmUp,
-                eurekaExtension);
+                eurekaExtension,
+                seenAs);
     }
 
     /** Returns all texts, for limits and estimates of memory. */

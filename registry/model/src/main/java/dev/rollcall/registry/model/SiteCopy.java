@@ -33,7 +33,7 @@ public final class SiteCopy {
         ports.replaceAll((name, number) -> number == instance.port() ? port : number);
         return instance.toBuilder()
                 .address(address.host(), port)
-                .details(details.withAttributes(attributes.withPorts(ports)))
+                .details(details.withAttributes(attributes.withPorts(ports).withSeenAs("")))
                 .build();
     }
 

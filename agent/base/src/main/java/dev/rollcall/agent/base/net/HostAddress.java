@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +28,14 @@ public final class HostAddress {
 
     private static final Comparator<String> IPV4_FIRST = Comparator.comparing(address -> address.indexOf(':') >= 0);
 
+    private static final Pattern CONTAINER_BRIDGES = Pattern.compile("(172\\.(1[7-9]|2\\d)|10\\.8[89])(\\.\\d+){2}");
+
     private HostAddress() {}
+
+    /** Whether an address is in one of the first networks that Docker and Podman create. */
+    public static boolean isOfContainerBridge(String address) {
+        return CONTAINER_BRIDGES.matcher(address).matches();
+    }
 
     /** Whether a host name or IP literal refers to loopback, e.g. {@code localhost} or {@code 127.0.0.1}. */
     public static boolean isLoopback(String host) {

@@ -49,7 +49,11 @@ record CallerHost(@Nullable InetAddress address, boolean relayed, boolean authen
         if (address.equals(HostAddress.address(String.valueOf(placed.address()))) && isOtherHost()) {
             given.checks().forEach(check -> requireOfCaller(check.action().host(), caller, given.address() == null));
         }
-        return placed;
+        String host = String.valueOf(placed.address());
+        // The Java client and Spring guess the address of their container, too.
+        return isOtherHost() && HostAddress.isOfContainerBridge(host)
+                ? placed.toBuilder().attributes(all -> all.withSeenAs(host)).build()
+                : placed;
     }
 
     /** A container that gives its own address may be checked at a port that it publishes on the agent's host. */

@@ -27,6 +27,11 @@ class CallerHostTest {
         assertEquals("203.0.113.7:8080", complete.checks().get(0).action().target());
         assertEquals("2001:db8::7", at("2001:db8:0:0:0:0:0:7").place(WEB).address());
         assertNull(LOCAL.place(WEB).address());
+        assertEquals("", complete.attributes().seenAs());
+        assertEquals("172.29.3.2", at("172.29.3.2").place(WEB).attributes().seenAs());
+        assertEquals(
+                "172.29.3.2",
+                REMOTE.place(WEB.withAddress("172.29.3.2")).attributes().seenAs());
     }
 
     @Test

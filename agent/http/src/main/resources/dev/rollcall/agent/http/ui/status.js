@@ -15,6 +15,7 @@ const DOUBTS = {
   'no-store': 'This agent has no contact with a quorum, and uses the last records that it received.',
   'link-lost': 'The link to the site is lost, so its copies may be outdated.',
   saved: 'This agent has not reached the store since its start, and uses the list on its disk.',
+  'address-guessed': 'This agent cannot reach the address of the container. Register the address of its host and the published port.',
   'agent-missing': 'The voters have lost contact with the agent of the instance, and its lease has not expired yet.',
   'own-check': 'This agent\'s own check has a result that the store does not have.',
 };

@@ -3,6 +3,7 @@ package dev.rollcall.registry.table.corrections;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Status;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -88,6 +89,8 @@ final class ProbeResults {
             Endpoint endpoint =
                     endpoints.computeIfAbsent(new Key(instance), first -> new Endpoint(instance, probed.confirmedMs()));
             Doubt.Reach reach = probed.reach().apply(instance);
+            // A guessed address fails while it lacks a route, and stays unconfirmed, so only a probe can bring it back.
+            endpoint.wasDead &= !UnconfirmedRecords.isGuessed(instance) || instance.status() == Status.SUSPECT;
             if (reach == Doubt.Reach.REACHED && endpoint.wasDead) {
                 reopened.add(endpoint);
             } else if (reach != null) {

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * table together with its copies of other sites. Each round starts from the lists. Confined to their loop.
  *
  * <p>This agent may be the one that is cut off, so a failure counts only beside a probe of the same service that has succeeded, or when all
- * its endpoints have failed. While only some agents are missing, that success can be at a confirmed endpoint, called a control.
+ * its endpoints have failed. While only some agents are missing or some addresses are guessed, that success can be at a confirmed endpoint, called a control.
  */
 public final class ProbeRound {
     private static final Logger LOG = LoggerFactory.getLogger(ProbeRound.class);
@@ -43,6 +43,7 @@ public final class ProbeRound {
     /** Differs between agents, so that they do not all choose the same controls. */
     private final int firstControl;
 
+    private Predicate<Instance> hidden = any -> false;
     private boolean limited;
 
     /**
@@ -64,14 +65,21 @@ public final class ProbeRound {
             return source.table().unconfirmed;
         }
 
-        boolean isMissing(Instance instance) {
-            return records().reasonOf(instance) == Doubt.Reason.AGENT_MISSING;
+        /** Whether the reason concerns this instance alone, so that the other endpoints can be confirmed. */
+        boolean isSingledOut(Instance instance) {
+            Doubt.Reason reason = records().reasonOf(instance);
+            return reason == Doubt.Reason.AGENT_MISSING || reason == Doubt.Reason.ADDRESS_GUESSED;
         }
     }
 
     public ProbeRound(Prober prober, RandomGenerator random) {
         this.prober = prober;
         this.firstControl = random.nextInt(1 << 20);
+    }
+
+    /** Sets the instances whose address leads to another program on this host, so that their probes prove nothing. */
+    public void setHidden(Predicate<Instance> instances) {
+        hidden = instances;
     }
 
     /** Prepares the tables for a round. It is all that an agent without probes needs. */
@@ -96,7 +104,7 @@ public final class ProbeRound {
             Crowd crowd = new Crowd(users.applyAsLong(group.service()));
             group.unconfirmed()
                     .forEach(one -> addresses.merge(
-                            one.hostPort(), new Prober.Pace(crowd, group.isMissing(one)), Prober.Pace::and));
+                            one.hostPort(), new Prober.Pace(crowd, group.isSingledOut(one)), Prober.Pace::and));
             if (needsControl(group)) {
                 controlsOf(group)
                         .forEach(
@@ -105,26 +113,30 @@ public final class ProbeRound {
         }
         prober.follow(addresses);
         Set<String> reached = servicesWith(groups, this::isReached);
-        Set<String> pending = servicesWith(groups, one -> prober.reach(one.hostPort()) == null);
+        Set<String> pending = servicesWith(groups, one -> reachOf(one) == null);
         // If failures counted one by one, all traffic would go to the endpoints that happen to be probed last.
         groups.forEach(
                 group -> update(group, reached.contains(group.service()), pending.contains(group.service()), nowMs));
         forgetOthers(sources, groups, limit);
     }
 
-    private boolean isReached(Instance instance) {
-        return prober.reach(instance.hostPort()) == Doubt.Reach.REACHED;
+    private Doubt.@Nullable Reach reachOf(Instance instance) {
+        return hidden.test(instance) ? Doubt.Reach.HIDDEN : prober.reach(instance.hostPort());
     }
 
-    /** Whether the probe of an instance with a missing agent has failed, and that does not count yet. */
+    private boolean isReached(Instance instance) {
+        return reachOf(instance) == Doubt.Reach.REACHED;
+    }
+
+    /** Whether the probe of an instance that is singled out has failed, and that does not count yet. */
     private boolean needsControl(Group group) {
         ProbeResults results = group.records().results.get(group.service());
         return group.unconfirmed().stream().noneMatch(this::isReached)
                 && group.unconfirmed().stream().anyMatch(one -> {
-                    Doubt.Reach reach = prober.reach(one.hostPort());
+                    Doubt.Reach reach = reachOf(one);
                     return reach != null
                             && reach.hasFailed()
-                            && group.isMissing(one)
+                            && group.isSingledOut(one)
                             && (results == null || !results.of(one).hasFailed());
                 });
     }
@@ -139,9 +151,9 @@ public final class ProbeRound {
         boolean reachedHere =
                 Stream.concat(group.unconfirmed().stream(), controlsOf(group)).anyMatch(this::isReached);
         Function<Instance, Doubt.@Nullable Reach> counted = one -> {
-            boolean hasControls = group.isMissing(one) && !group.confirmed().isEmpty();
+            boolean hasControls = group.isSingledOut(one) && !group.confirmed().isEmpty();
             boolean counts = hasControls ? reachedHere : (anyReached || !anyPending);
-            return counts ? prober.reach(one.hostPort()) : null;
+            return counts ? reachOf(one) : null;
         };
         boolean first = !group.records().results.containsKey(group.service());
         ProbeResults results = group.records().results.computeIfAbsent(group.service(), none -> new ProbeResults());

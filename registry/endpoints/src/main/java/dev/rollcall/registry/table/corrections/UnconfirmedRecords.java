@@ -45,6 +45,7 @@ public final class UnconfirmedRecords {
     private final Map<String, Map<String, Missing>> missing = new HashMap<>();
 
     private final Set<String> withSuspects = new HashSet<>();
+    private final Set<String> withGuessedAddresses = new HashSet<>();
     /** The services whose marks have changed since the last {@link #takeChanged}. */
     private final Set<String> changed = new HashSet<>();
 
@@ -67,7 +68,16 @@ public final class UnconfirmedRecords {
 
     /** Whether a service has unconfirmed endpoints also while the table is current. */
     public boolean concerns(String service) {
-        return withSuspects.contains(service) || missing.containsKey(service);
+        return withSuspects.contains(service) || missing.containsKey(service) || hasGuessedAddresses(service);
+    }
+
+    /** Whether a service has an instance on the bridge of a container. Only a probe can tell whether this host reaches it. */
+    public boolean hasGuessedAddresses(String service) {
+        return withGuessedAddresses.contains(service);
+    }
+
+    static boolean isGuessed(Instance instance) {
+        return !instance.details().attributes().seenAs().isEmpty();
     }
 
     /** Returns the services that are probed, or that have suspects or an overruled record. */
@@ -81,6 +91,7 @@ public final class UnconfirmedRecords {
     public boolean isEmpty() {
         return ofTable == Doubt.Reason.NONE
                 && withSuspects.isEmpty()
+                && withGuessedAddresses.isEmpty()
                 && own.isEmpty()
                 && missing.isEmpty()
                 && results.isEmpty();
@@ -220,6 +231,11 @@ public final class UnconfirmedRecords {
         } else {
             withSuspects.remove(service);
         }
+        if (instances.stream().anyMatch(UnconfirmedRecords::isGuessed)) {
+            withGuessedAddresses.add(service);
+        } else {
+            withGuessedAddresses.remove(service);
+        }
         boolean probed = results.containsKey(service);
         if (!probed && !withSuspects.contains(service) && !own.containsKey(service)) {
             return instances;
@@ -264,7 +280,12 @@ public final class UnconfirmedRecords {
         }
         Missing notice = missing.getOrDefault(instance.service(), Map.of()).get(instance.id());
         boolean isMissing = notice != null && notice.agent().equals(instance.agent());
-        return ofTable == Doubt.Reason.NONE && isMissing ? Doubt.Reason.AGENT_MISSING : ofTable;
+        if (ofTable != Doubt.Reason.NONE) {
+            return ofTable;
+        }
+        return isMissing
+                ? Doubt.Reason.AGENT_MISSING
+                : isGuessed(instance) ? Doubt.Reason.ADDRESS_GUESSED : Doubt.Reason.NONE;
     }
 
     private Instance mark(Instance listed, Doubt.Reason why) {
@@ -286,7 +307,9 @@ public final class UnconfirmedRecords {
         }
         ProbeResults probed = results.get(listed.service());
         Doubt doubt = new Doubt(why, probed == null ? listed.details().doubt().reach() : probed.of(listed));
-        return doubt.equals(listed.details().doubt())
+        // A guess is right on most networks, so it is shown only where it is wrong.
+        boolean harmless = why == Doubt.Reason.ADDRESS_GUESSED && !doubt.reach().hasFailed();
+        return harmless || doubt.equals(listed.details().doubt())
                 ? listed
                 : listed.withDetails(listed.details().withDoubt(doubt));
     }
