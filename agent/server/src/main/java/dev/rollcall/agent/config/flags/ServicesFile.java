@@ -86,14 +86,7 @@ record ServicesFile(Source source, Path file, Map<String, Placed> services, Cons
                 throw new ConfigException(
                         path + " is a pipe or device, which is read only at the start: restart the agent");
             }
-            Map<Path, String> texts = reader.read(path, warnings);
-            for (Map.Entry<Path, String> text : texts.entrySet()) {
-                if (text.getValue().isBlank()) {
-                    throw new ConfigException(text.getKey()
-                            + " is empty, perhaps because it is being written: write 'services: []' for no services");
-                }
-            }
-            return texts;
+            return reader.read(path, warnings);
         }
 
         private List<ServiceDefinition> parse(Map<Path, String> texts, List<String> warnings) throws ConfigException {
@@ -102,6 +95,10 @@ record ServicesFile(Source source, Path file, Map<String, Placed> services, Cons
                 services.put(ofFlags.name() + " " + instance(ofFlags), new Placed(ofFlags, "--service"));
             }
             for (Map.Entry<Path, String> text : texts.entrySet()) {
+                if (text.getValue().isBlank() && !text.getKey().equals(Path.of("/dev/null"))) {
+                    throw new ConfigException(text.getKey()
+                            + " is empty, perhaps because it is being written: write 'services: []' for no services");
+                }
                 try {
                     Consumer<String> ofFile = warning -> warnings.add(text.getKey() + ": " + warning);
                     new ServicesFile(this, text.getKey(), services, ofFile).read(YamlNode.parse(text.getValue()));
@@ -116,7 +113,8 @@ record ServicesFile(Source source, Path file, Map<String, Placed> services, Cons
 
     private void read(@Nullable YamlNode root) throws ConfigException {
         if (root == null) {
-            warnings.accept("the file is empty, so no service is registered: write 'services: []' if that is meant");
+            warnings.accept(
+                    "the file has only comments, so no service is registered: write 'services: []' if that is meant");
             return;
         }
         for (YamlNode.Entry entry : root.asMapping("the file").entries().values()) {

@@ -138,7 +138,11 @@ final class Settings {
             throw file.wrong("takes a file in the format of etcd: for files of Consul, use --config-dir");
         }
         Settings keys = new Settings();
-        ConfigFile.read(Path.of(file.value()), fileOfStart(file, files), keys);
+        String text = fileOfStart(file, files);
+        if (text.isBlank()) {
+            throw file.wrong(file.value() + " is empty: write its settings, or {} for none");
+        }
+        ConfigFile.read(Path.of(file.value()), text, keys);
         Path dataOfFile = Path.of(keys.value(Flag.NAME, "default", name -> name) + ".rollcall");
         for (Map.Entry<Flag, Setting> key : keys.given.entrySet()) {
             Setting other = given.put(key.getKey(), key.getValue());
@@ -367,9 +371,10 @@ final class Settings {
             return;
         }
         String value = String.valueOf(environment.get(variable));
-        if (value.matches("\".*\"|'.*'")) {
-            throw new ConfigException(variable
-                    + ": the quotes are part of the value, as in env files of Docker: remove them"
+        String leftover = leftoverOfEnvFile(flag, value);
+        if (leftover != null) {
+            throw new ConfigException(variable + ": " + leftover
+                    + " are part of the value, as in env files of Docker: remove them"
                     + (SET_BY_PACKAGES.contains(flag) ? ", also from the name of an existing data directory" : ""));
         }
         List<String> values = flag == Flag.CHECK
@@ -378,6 +383,19 @@ final class Settings {
         if (!values.isEmpty()) {
             given.put(flag, new Setting(values, variable));
         }
+    }
+
+    /** Describes what a shell would have removed from the value of a variable; null if there is nothing. */
+    private static @Nullable String leftoverOfEnvFile(Flag flag, String value) {
+        if (value.matches("\".*\"|'.*'")) {
+            return "the quotes";
+        }
+        boolean freeText = flag == Flag.STATUS_NOTE || HIDDEN.contains(flag);
+        if (!freeText && value.matches(".*\\s#.*")) {
+            return "the words from #";
+        }
+        boolean namesDirectory = flag == Flag.NAME || flag.placeholder().equals("DIR");
+        return namesDirectory && !value.equals(value.strip()) ? "the spaces around it" : null;
     }
 
     private static @Nullable String variable(Flag flag, Map<String, String> environment) {

@@ -117,7 +117,7 @@ class ConfigFileTest {
 
     @Test
     void emptyValueMeansDefault() throws Exception {
-        AgentConfig defaults = load("", List.of(), Map.of());
+        AgentConfig defaults = load("{}", List.of(), Map.of());
         for (Flag flag : Flag.values()) {
             if (flag.etcd() && flag != Flag.CONFIG_FILE) {
                 assertEquals(defaults, load(flag.flag() + ":\n", List.of(), Map.of()), flag.flag());

@@ -25,7 +25,7 @@ final class FlagsPage {
                 | a repeated number, name or boolean | the last value overrides the others |
                 | a repeated file, `--service`, `--initial-cluster` or `--initial-advertise-peer-urls` with different values | an error |
                 | a flag that cannot take effect, such as a certificate without an https URL, or a voter's flag with `--join` | an error, unless it has its default value |
-                | a variable whose value is in quotes | an error |
+                | a variable whose value is in quotes or has a comment; an empty configuration or services file | an error |
                 | a carriage return at the end of a value, as in an env file from Windows | it is removed |
 
                 Other flags of etcd are [accepted if they change no result](etcd.md#flags).

@@ -91,6 +91,8 @@ class ObeyOrRefuseTest {
                 "SERVICE --service-meta k=1 --service-meta k=2|A=b|the key k is repeated",
                 "SERVICE --check ttl:30s --check-fall 5|A=b|does not apply to a ttl check",
                 "SERVICE|ROLLCALL_APP_CHECK=http://a/h,tpc://b:1|is not valid",
+                "|ROLLCALL_DATA_DIR=/data # a volume|the words from # are part of the value",
+                "|ROLLCALL_NAME= n1|the spaces around it are part of the value",
                 "--join a:1 --join b|A=b|is not of the form host:port",
                 "--dns-listen x --dns-listen 127.0.0.1:1|A=b|is not of the form address:port"
             })
@@ -173,6 +175,14 @@ class ObeyOrRefuseTest {
         Path file = write("services: [{name: a, port: 1, checks: [" + check + "]}]");
         String error = refused("--services-file=" + file, Map.of());
         assertTrue(error.contains("contradicts"), error);
+    }
+
+    /** A failed export leaves such a file. */
+    @ParameterizedTest
+    @ValueSource(strings = {"--config-file=", "--services-file="})
+    void refusesEmptyFile(String flag) throws IOException {
+        String error = refused(flag + write("\n"), Map.of());
+        assertTrue(error.contains(" is empty"), error);
     }
 
     @Test

@@ -143,7 +143,7 @@ class SavedFilesTest {
 
     @Test
     void emptyValues() throws Exception {
-        assertEquals(1, load("--services-file", new byte[0]).log().warnings().size());
+        assertEquals(List.of(), services("# none"));
         assertEquals(List.of(), services("services:\n"));
         ServiceDefinition service = services(
                         "services: [{name: a, port: 1, meta: {k: , l: ''}, checks: [{command: [echo, '']}]}]")
