@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Names of services and instances resolve only to endpoints that may receive traffic. A name without such endpoints exists but has no records.
  * So does every name that has names below it (RFC 8020). Names in {@code service.<site>.<domain>} are those of that site.
- * A cluster that has never had a name or a link answers for any site itself.
  */
 public final class DnsZone {
     /** Default domain. */
@@ -45,7 +43,6 @@ public final class DnsZone {
 
     private final ServiceNamesCache services;
     private volatile List<String> serverAddresses = List.of();
-    private volatile Consumer<String> datacenterListener = datacenter -> {};
 
     /**
      * A DNS question.
@@ -74,14 +71,6 @@ public final class DnsZone {
     /** Sets the IP addresses of this name server, which its NS record refers to. Thread-safe. */
     public void setServerAddresses(List<String> addresses) {
         serverAddresses = List.copyOf(addresses);
-    }
-
-    /**
-     * Sets the listener that gets the datacenter of each question that has one and is answered with records. It is called
-     * on any thread and must not block.
-     */
-    public void setDatacenterListener(Consumer<String> listener) {
-        datacenterListener = listener;
     }
 
     /** Whether a name belongs to this domain. */
@@ -179,9 +168,6 @@ public final class DnsZone {
         RecordSet found = group == null
                 ? RecordSet.EMPTY
                 : group.records(question.type(), question.ttlSeconds(), question.rotation());
-        if (named && !found.records().isEmpty() && question.data().site().isEmpty()) {
-            datacenterListener.accept(labels.get(datacenter));
-        }
         return existing(question, domain, found);
     }
 

@@ -50,7 +50,7 @@ final class QueryData {
     /** Sets the site of the name that is resolved next. Returns false if no site has this label; it is empty for none. */
     boolean enter(String label) {
         site = sites.inUse() ? label : "";
-        return site.isEmpty() || sites.knows(site);
+        return label.isEmpty() || sites.knows(label);
     }
 
     String site() {

@@ -305,7 +305,7 @@ class DnsZoneTest {
         awaitTable();
         for (String name : List.of(
                 "v1.2.orders.service.dc1",
-                "orders.service.dc2.dc",
+                "orders.service.dc1.dc",
                 "eu.west.zone.orders.service",
                 "in.zone.orders.service",
                 "web-10.9.0.2-80.web.service",
@@ -327,14 +327,13 @@ class DnsZoneTest {
     }
 
     @Test
-    void reportsDatacentersOfAnsweredQuestions() {
-        List<String> datacenters = new ArrayList<>();
-        zone.setDatacenterListener(datacenters::add);
-        for (String name : List.of(
-                "orders.service", "orders.service.a", "orders.service.b.dc", "_orders._tcp.c", "none.service.d", "e")) {
-            resolve(name + ".rollcall.", DnsRecordType.A);
+    void anUnknownDatacenterGetsNoInstances() {
+        for (String name : List.of("orders.service.staging", "orders.service.staging.dc", "_orders._tcp.staging")) {
+            assertEquals(
+                    DnsResponseCode.NXDOMAIN,
+                    resolve(name + ".rollcall.", DnsRecordType.SRV).code(),
+                    name);
         }
-        assertEquals(List.of("a", "b", "c"), datacenters);
     }
 
     @Test
