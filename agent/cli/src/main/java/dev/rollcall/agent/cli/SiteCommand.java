@@ -149,7 +149,7 @@ final class SiteCommand {
             description = "Gives this cluster its name. Agents with another --datacenter then register nothing.",
             footer = {"", "Example: rollcall site name east"})
     static final class Name extends Change {
-        @Option(names = "--force", description = "accepts a name other than the --datacenter of the voters")
+        @Option(names = "--force", description = "accepts a name other than the --datacenter of running agents")
         private boolean force;
 
         @Override
@@ -158,11 +158,8 @@ final class SiteCommand {
                 throw new CommandException(site + " is a linked site: choose another name");
             }
             List<JsonReader> shutOut = FleetChecks.outside(site, agentHttp(), endpoints());
-            List<JsonReader> voters = shutOut.stream()
-                    .filter(agent -> !agent.text("role").equals("client"))
-                    .toList();
-            if (!voters.isEmpty() && !force) {
-                throw new CommandException("this name contradicts the voters: " + FleetChecks.withDatacenters(voters)
+            if (!shutOut.isEmpty() && !force) {
+                throw new CommandException(FleetChecks.withDatacenters(shutOut)
                         + " would register nothing; check --endpoints and the name, or add --force");
             }
             execute(set(SiteDirectory.NAME_KEY, site), set(SiteDirectory.IN_USE_KEY, "true"));

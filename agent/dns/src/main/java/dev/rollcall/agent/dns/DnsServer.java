@@ -109,7 +109,8 @@ public final class DnsServer {
      *
      * @return the resolver of all services
      */
-    public DnsResolver serve(Lookup lookup, DnsCatalog catalog, DnsAccess access) {        DnsResolver resolver = new DnsResolver(zone, lookup, catalog, config.ttlSeconds());
+    public DnsResolver serve(Lookup lookup, DnsCatalog catalog, DnsAccess access) {
+        DnsResolver resolver = new DnsResolver(zone, lookup, catalog, config.ttlSeconds());
         service.serve(resolver, lookup::directory, access);
         return resolver;
     }

@@ -82,7 +82,8 @@ class EnvironmentsIT {
             Await.until(
                     "it registers", () -> prod.get("/v1/services/web").body().contains("passing"));
 
-            assertCommand("site name prod", 0, "their instances leave: c1 (--datacenter staging)");
+            assertCommand("site name prod", 1, "c1 (--datacenter staging) would register nothing");
+            assertCommand("site name prod --force", 0, "their instances leave: c1 (--datacenter staging)");
             Await.until(
                     "it leaves",
                     () -> !prod.get("/v1/services/web?all=true").body().contains("\"port\""));
