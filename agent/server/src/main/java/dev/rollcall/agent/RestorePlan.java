@@ -21,7 +21,7 @@ record RestorePlan(RestoreFlags member, SavedSnapshot snapshot, Bump bump) imple
     @Override
     public SavedSnapshot.Restore plan(SavedSnapshot.Found found) throws IOException {
         if (found.members() > 1 && !member.membersGiven()) {
-            throw new IOException("the snapshot is of a cluster with " + found.members()
+            throw new IOException("the cluster had " + found.members()
                     + " members, and each would become a cluster of its own: add the --initial-cluster with which the"
                     + " voters start, or --initial-cluster " + member.name() + "="
                     + member.bootstrap().initialAdvertisePeerUrls().get(0) + " for a cluster of one");

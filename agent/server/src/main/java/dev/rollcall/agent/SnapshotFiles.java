@@ -56,7 +56,7 @@ final class SnapshotFiles {
 
               --name NAME                          name of the member (default: default)
               --data-dir DIR                       data directory of the member (default: NAME.rollcall)
-              --initial-cluster NAME=URL,..        all members of the new cluster; required if the snapshot is of several
+              --initial-cluster NAME=URL,..        all members of the new cluster; required if the old one had several
               --initial-advertise-peer-urls URL,.. peer URLs of this member (default: as in --initial-cluster)
               --initial-cluster-token TOKEN        distinguishes clusters with the same members
               --bump-revision N                    adds N to the revision, so that watchers list the keys again

@@ -120,6 +120,7 @@ class SnapshotFilesTest {
         byte[] ofThree = Files.readAllBytes(temp.resolve("source/state-1.db"));
         assertContains("add the --initial-cluster", restore(1, ofThree, "a"));
         assertFalse(Files.exists(temp.resolve("a")));
+        assertContains("add the --initial-cluster", restore(1, snapshot, "source", "--replace"));
         restore(0, ofThree, "a", "--initial-cluster=default=http://localhost:2380");
     }
 

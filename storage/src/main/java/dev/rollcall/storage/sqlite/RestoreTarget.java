@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -75,33 +76,31 @@ final class RestoreTarget implements AutoCloseable {
     }
 
     /**
-     * The highest revision of the stores in the directory, including those that were moved aside; 0 if there is none. A store
-     * counts only if a member has started with it, so that a repeated restore has the result of the first.
+     * Reads the small tables of the stores in the directory, including those that were moved aside. A store counts only if a member
+     * has started with it, so that a repeated restore has the result of the first.
      */
-    long servedRevision() throws IOException {
+    List<StateImage> servedStores() throws IOException {
         List<Path> directories = new ArrayList<>(List.of(path));
         try (DirectoryStream<Path> aside = Files.newDirectoryStream(path, "{replaced-*,removed}")) {
             aside.forEach(directories::add);
         }
-        long revision = 0;
+        List<StateImage> stores = new ArrayList<>();
         for (Path directory : directories) {
             for (Path file : DataDirectory.memberFiles(directory)) {
                 if (StateFileNames.isGeneration(String.valueOf(file.getFileName()))) {
-                    revision = Math.max(revision, servedRevision(file));
+                    read(file).ifPresent(stores::add);
                 }
             }
         }
-        return revision;
+        stores.removeIf(store -> store.members().stream().noneMatch(MemberRow::started));
+        return stores;
     }
 
-    private static long servedRevision(Path state) {
+    private static Optional<StateImage> read(Path state) {
         try (SqliteFile file = SqliteFile.openForMaintenance(state, StateFile.FORMAT)) {
-            StateImage image = StateFileImage.read(file);
-            return image.members().stream().anyMatch(MemberRow::started)
-                    ? image.meta().revision()
-                    : 0;
+            return Optional.of(StateFileImage.read(file));
         } catch (DamagedFileException | DiskException e) {
-            return 0; // a restore is the remedy for a damaged store
+            return Optional.empty(); // a restore is the remedy for a damaged store
         }
     }
 

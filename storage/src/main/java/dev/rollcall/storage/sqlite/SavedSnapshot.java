@@ -24,7 +24,9 @@ import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.sql.SQLException;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,7 +80,7 @@ public final class SavedSnapshot {
      * What a restore has found in the snapshot and in the data directory.
      *
      * @param revision of the snapshot
-     * @param members size of the cluster that has saved the snapshot
+     * @param members size of the cluster that has saved the snapshot, or of the replaced one if that is larger
      * @param replacedRevision highest revision of the stores in the directory; 0 if there is none
      */
     public record Found(long revision, int members, long replacedRevision) {}
@@ -228,8 +230,7 @@ public final class SavedSnapshot {
             try (StateFile file = StateFile.open(state)) {
                 StateImage image = file.image();
                 verifyRows(image, file.expectedRows());
-                Restore settings =
-                        planner.plan(new Found(image.meta().revision(), members(image), target.servedRevision()));
+                Restore settings = planner.plan(found(image, target.servedStores()));
                 StateMeta restored = adapt(file, image.meta(), settings);
                 fresh.log().initializeRestored(settings.owner(), settings.members(), restored);
                 return new Restored(settings, restored, null);
@@ -237,12 +238,20 @@ public final class SavedSnapshot {
         }
     }
 
-    private int members(StateImage image) {
-        return etcd != null
-                ? etcd.members()
-                : (int) image.members().stream()
-                        .filter(row -> row.role() != MemberRole.REMOVED)
-                        .count();
+    private Found found(StateImage image, List<StateImage> replaced) {
+        Optional<StateImage> latest = replaced.stream()
+                .max(Comparator.comparingLong(store -> store.meta().revision()));
+        int members = etcd != null ? etcd.members() : members(image);
+        return new Found(
+                image.meta().revision(),
+                Math.max(members, latest.map(SavedSnapshot::members).orElse(0)),
+                latest.map(store -> store.meta().revision()).orElse(0L));
+    }
+
+    private static int members(StateImage image) {
+        return (int) image.members().stream()
+                .filter(row -> row.role() != MemberRole.REMOVED)
+                .count();
     }
 
     /** Makes the copy of the state that of the new cluster. */

@@ -120,6 +120,10 @@ public final class StoreGuard implements Admission {
             if (all) {
                 confirmed.clear();
             }
+            StoreView followed = choice.followed();
+            if (followed != null && followed.isAnonymous()) {
+                review(followed.endpoint());
+            }
             if (join.size() > 1) {
                 join.stream()
                         .filter(endpoint -> !confirmed.containsKey(endpoint))

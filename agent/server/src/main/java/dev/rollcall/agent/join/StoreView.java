@@ -61,7 +61,16 @@ record StoreView(Endpoint endpoint, StatusResponse status, List<Member> members)
 
     /** Whether this store began empty, and is not that of an earlier view. A store that does not tell its origin counts while it is empty. */
     boolean isNewSince(StoreView earlier) {
-        return (PrivateField.FOUNDED.isIn(status.getHeader()) || isEmpty()) && !continues(earlier);
+        return (isFounded() || isEmpty()) && !continues(earlier);
+    }
+
+    private boolean isFounded() {
+        return PrivateField.FOUNDED.isIn(status.getHeader());
+    }
+
+    /** Whether a store that is founded again would look the same, and a later view of this one may not. */
+    boolean isAnonymous() {
+        return storeId() == 0 && (isFounded() || isEmpty());
     }
 
     /** Whether both belong to one cluster. Without the ids of the stores, the members decide. */
@@ -82,7 +91,8 @@ record StoreView(Endpoint endpoint, StatusResponse status, List<Member> members)
 
     /** Whether this is certainly the store of an earlier view, and has not started again from nothing. */
     boolean continues(StoreView earlier) {
-        return (storeId() != 0 && earlier.storeId() != 0)
+        // A founded store has no id until all its founders have met.
+        return ((storeId() != 0 || isFounded()) && earlier.storeId() != 0)
                 ? storeId() == earlier.storeId()
                 : isSameCluster(earlier) && revision() >= earlier.revision();
     }

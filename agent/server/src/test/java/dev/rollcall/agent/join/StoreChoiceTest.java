@@ -72,6 +72,14 @@ class StoreChoiceTest {
     }
 
     @Test
+    void refusesFoundingBeforeItsVotersHaveMet() {
+        choice.choose(List.of(founded(view(CLUSTER, 7, 1, 2, 1, 2, 3))), true);
+        StoreView again = founded(view(CLUSTER, 0, 5, 2, 1, 2, 3));
+        assertFalse(choice.confirm(again));
+        assertEquals(7, choice.choose(List.of(again), true).storeId());
+    }
+
+    @Test
     void leavesRepeatedFoundingForTheGrownCluster() {
         choice.choose(List.of(founded(view(CLUSTER, 8, 900, 2, 1))), true);
         StoreView grown = founded(view(CLUSTER, 7, 50, 4, 2, 3));
