@@ -458,8 +458,10 @@ class WebPageIT {
                     "the history is open",
                     () -> Boolean.TRUE.equals(browser.run("return !!document.querySelector('.narrow li')")));
             assertFalse(browser.text().contains("is named east"));
+            String token = String.valueOf(browser.run("return sessionStorage.getItem('rollcall.token')"));
             browser.click("//button[.='Log out alice']");
             awaitText(browser, "This agent shows its services to users only");
+            assertEquals(401, callers.send(new Callers.Who("127.0.0.1", "agent", token), port, "GET /v1/services").statusCode());
         }
     }
 
