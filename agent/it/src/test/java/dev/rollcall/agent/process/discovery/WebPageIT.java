@@ -461,7 +461,10 @@ class WebPageIT {
             String token = String.valueOf(browser.run("return sessionStorage.getItem('rollcall.token')"));
             browser.click("//button[.='Log out alice']");
             awaitText(browser, "This agent shows its services to users only");
-            assertEquals(401, callers.send(new Callers.Who("127.0.0.1", "agent", token), port, "GET /v1/services").statusCode());
+            assertEquals(
+                    401,
+                    callers.send(new Callers.Who("127.0.0.1", "agent", token), port, "GET /v1/services")
+                            .statusCode());
         }
     }
 

@@ -583,7 +583,7 @@ public enum Flag {
             Section.AUTH,
             "NAME",
             "",
-            "User of this agent while authentication is enabled; see 'rollcall auth grant-service'. Without it, a voter is the user rollcall-voter.",
+            "User of this agent while authentication is enabled; see 'rollcall auth grant-service'. Without it, a voter is the user rollcall-voter, as which no caller acts.",
             Trait.OURS),
     AGENT_PASSWORD_FILE(
             Section.AUTH,
@@ -595,7 +595,7 @@ public enum Flag {
             Section.AUTH,
             "NAME",
             "",
-            "User of requests to Consul's keys that have no credentials, and of DNS with --require-read-permission.",
+            "User of requests without credentials: lookups of other hosts, Consul's keys, and DNS with --require-read-permission.",
             Trait.OURS),
     READ_PASSWORD_FILE(
             Section.AUTH,
@@ -607,7 +607,7 @@ public enum Flag {
             Section.AUTH,
             "local|all|none",
             "local",
-            "Hosts whose callers act as --agent-user if they have no credentials. local is loopback and unix sockets; others get status 401.",
+            "Hosts whose callers may look up and act as --agent-user without credentials. local is loopback and unix sockets; others get status 401.",
             Trait.OURS),
     REQUIRE_READ_PERMISSION(
             Section.AUTH,

@@ -167,7 +167,10 @@ final class JwtTokens implements Tokens {
     @Override
     public AccessToken end(String user, String token) {
         Date end = keys().parser().parseSignedClaims(token).getPayload().getExpiration();
-        return EndedLogins.of(user, hash(token), end == null ? Long.MAX_VALUE : end.getTime());
+        return EndedLogins.of(
+                user,
+                hash(token),
+                end == null ? Long.MAX_VALUE : end.toInstant().toEpochMilli());
     }
 
     @Override
