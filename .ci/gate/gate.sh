@@ -1,9 +1,9 @@
 # What every change must pass: lint, unit tests, pinned seeds, the demo, the promises and safety.
 # shellcheck shell=bash
-# Error Prone checks all main code, and the tests that differ from those of the newest release. The suite "lint" has the others.
+# Error Prone checks all main code, and the tests that differ from those of the last release. The suite "lint" has the others.
 verify_with_changed_tests() {
     local release changed
-    release=$(awk '/^[0-9a-f]/ { commit = $1 } END { print commit }' .ci/releases)
+    release=$(awk '/^[0-9a-f]/ { print $1 }' .ci/releases)
     changed=$({ git diff --name-only "$release" && git ls-files --others --exclude-standard; } |
         sed -n 's|.*/src/test/.*/\(.*\)\.java$|\1|p' | paste -sd '|') || changed='.*'
     delete_classes

@@ -1,4 +1,4 @@
-# Upgrades from each release and back, handovers, and agents of several releases together.
+# Upgrades from the last release and back, handovers, and agents of two builds together.
 # shellcheck shell=bash
 step releases .ci/build-releases
 build

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>rollcall-release-tests</artifactId>
   <name>Rollcall :: agent :: releases</name>
-  <description>Tests of this build against each release. The last module of a build: it also lists the skipped tests.</description>
+  <description>Tests of this build against the last release and the stored data of all. The last module of a build: it also lists the skipped tests.</description>
 
   <properties>
     <maven.install.skip>true</maven.install.skip>

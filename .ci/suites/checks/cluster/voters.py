@@ -1,6 +1,5 @@
 """Backups, restores and more voters, by the commands of the manual."""
 
-import json
 import subprocess
 from pathlib import Path
 
@@ -11,12 +10,10 @@ from .manual import Terminal, block
 from .node import Node
 from .workloads import IMAGE
 
-# The chart of 0.4.0 leaves the Jobs of a restore behind if it has users.
-EARLIER_CHART = "d7e8b3f1593ee0d377056034b682005977b5dc7e"
 
-
-def save_earlier_chart(work: Path) -> None:
-    subprocess.run(["git", "archive", "--prefix=rollcall/", f"--output={work}/earlier-chart.tgz", f"{EARLIER_CHART}:deploy/helm/rollcall"],
+def save_released_chart(work: Path) -> None:
+    commit = (CHECKOUT / ".ci/releases").read_text().splitlines()[-1].split()[0]
+    subprocess.run(["git", "archive", "--prefix=rollcall/", f"--output={work}/released-chart.tgz", f"{commit}:deploy/helm/rollcall"],
                    cwd=CHECKOUT, check=True)
 
 
@@ -77,28 +74,18 @@ def await_voters(node: Node, terminal: Terminal, count: int) -> None:
 
 
 def upgrade(node: Node, terminal: Terminal) -> None:
-    """Upgrades a release of the earlier chart whose restore has failed, restores another backup, and adds voters to its only one."""
-    earlier = node.work / "earlier-chart.tgz"
+    """Upgrades the chart of the last release, restores a backup, and adds voters to its only one."""
+    released = node.work / "released-chart.tgz"
     terminal.paste("certs init")
     terminal.paste("rollcall-user-root -o")
-    terminal.run(f"helm install rollcall {earlier} --set voters=1,certificates=rollcall,auth.enabled=true,image={IMAGE} --wait")
-    # That chart gives the commands no certificates.
-    function = terminal.functions
-    terminal.functions = function.replace("ROLLCALL_USER=", "ROLLCALL_ENDPOINTS=https://rollcall:2379 ROLLCALL_CACERT=/certificates/ca.crt "
-                                          "ROLLCALL_CERT=/certificates/agent.crt ROLLCALL_KEY=/certificates/agent.key ROLLCALL_USER=")
+    terminal.run(f"helm install rollcall {released} --set voters=1,certificates=rollcall,auth.enabled=true,image={IMAGE} --wait")
     save(terminal, "older")
     save(terminal, "newer")
-    copy_to_voters(terminal, "older", 1)
-    terminal.refusal(f"helm upgrade rollcall {earlier} --reuse-values --set backups.restore=/data/restore.db --timeout=10s")
-    terminal.run("kubectl wait --for=condition=complete --timeout=10m job/restore-rollcall-0")
-
-    terminal.functions = function
     terminal.paste("backups.restore=\n")
-    require_content(terminal, "older")
-    require(json.loads(terminal.run("kubectl get job restore-rollcall-0 -o json"))["status"]["succeeded"], "no old Job is left")
-    copy_to_voters(terminal, "newer", 1)
-    restore(terminal)
     require_content(terminal, "newer")
+    copy_to_voters(terminal, "older", 1)
+    restore(terminal)
+    require_content(terminal, "older")
     terminal.run(block("voters=5").replace("voters=5", "voters=3"))
     await_voters(node, terminal, 3)
-    require_content(terminal, "newer")
+    require_content(terminal, "older")

@@ -47,7 +47,6 @@ final class AgentProbe {
                 .map(port -> "http://127.0.0.1:" + port)
                 .toList();
         AgentProbe probe = new AgentProbe(commands, directory);
-        // Release 8a8d120 refuses --data-dir on a client agent, but ignores its variable.
         try (AgentProcess voter = probe.agent(
                         "voter",
                         urls.get(0),
@@ -74,6 +73,7 @@ final class AgentProbe {
     private AgentProcess agent(String name, String url, String... flags) {
         Stream<String> common = Stream.of(
                 "--name=" + name,
+                "--data-dir=" + directory.resolve(name),
                 "--listen-client-urls=" + url,
                 "--log-format=json",
                 "--drain-delay=0",
@@ -89,10 +89,7 @@ final class AgentProbe {
                 "--check-interval=200ms",
                 "--check-fall=100");
         return new AgentProcess(
-                        name, directory, Stream.concat(common, Stream.of(flags)).toList())
-                .under(
-                        List.of(),
-                        Map.of("ROLLCALL_DATA_DIR", directory.resolve(name).toString()));
+                name, directory, Stream.concat(common, Stream.of(flags)).toList());
     }
 
     private void run(String role, String url, List<String> steps) throws Exception {
@@ -172,8 +169,11 @@ final class AgentProbe {
 
     static HttpRequest.Builder request(String url, String step) {
         String[] words = step.split(" ", 3);
-        return HttpRequest.newBuilder(URI.create(url + words[1]))
-                .timeout(Duration.ofSeconds(60))
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url + words[1]));
+        if (words[1].startsWith("/eureka/")) {
+            request.header("Accept", "application/json");
+        }
+        return request.timeout(Duration.ofSeconds(60))
                 .method(words[0], HttpRequest.BodyPublishers.ofString(words.length > 2 ? words[2] : ""));
     }
 

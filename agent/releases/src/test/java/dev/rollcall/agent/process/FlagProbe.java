@@ -113,12 +113,7 @@ final class FlagProbe {
         }
         String[] variable = words[2].replace("DIR/", directory + "/").split("=", 2);
         // A flag of the context would override the variable.
-        String flag = variable[0]
-                .replaceFirst("^ROLLCALL_APP_NAME$", "ROLLCALL_SERVICE")
-                .replaceFirst("^ROLLCALL_APP_PORT$", "ROLLCALL_SERVICE_PORT")
-                .replaceFirst("^[A-Z]+_", "--")
-                .toLowerCase(Locale.ROOT)
-                .replace('_', '-');
+        String flag = flagOf(variable[0]);
         JarCommands.Result result = run(words[1], "", Map.of(variable[0], variable[1]), flag);
         if (result.exit() != 0) {
             return result.output().strip();
@@ -126,15 +121,22 @@ final class FlagProbe {
         if (result.output().contains(variable[0] + " is unknown")) {
             return "it is unknown";
         }
-        if (result.output().contains(variable[0])
+        boolean read = result.output().contains(variable[0])
                 || run(words[1], "", Map.of(variable[0], "invalid"), flag)
                         .output()
-                        .contains(variable[0])) {
-            return "";
-        }
-        // Release 8a8d120 does not report the origin of a value. Configurations with TLS are never equal.
-        JarCommands.Result without = run(words[1], "", Map.of(), flag);
-        return !result.equals(without) && without.equals(run(words[1], "", Map.of(), flag)) ? "" : "it is not read";
+                        .contains(variable[0]);
+        return read ? "" : "it is not read";
+    }
+
+    /** Returns the flag that a variable sets. A flag is returned as it is. */
+    static String flagOf(String name) {
+        return name.replaceFirst("^ROLLCALL_APP_NAME$", "ROLLCALL_SERVICE")
+                .replaceFirst("^ROLLCALL_APP_TAGS$", "ROLLCALL_SERVICE_TAG")
+                .replaceFirst("^ROLLCALL_APP_(?=CHECK|TTL|DRAIN)", "ROLLCALL_")
+                .replaceFirst("^ROLLCALL_APP_", "ROLLCALL_SERVICE_")
+                .replaceFirst("^[A-Z]+_", "--")
+                .toLowerCase(Locale.ROOT)
+                .replace('_', '-');
     }
 
     private JarCommands.Result run(String context, String flag, Map<String, String> environment, String... omitted)

@@ -117,12 +117,7 @@ final class JarCommands {
     /** The flags in the help, and those of etcd that the build recognises. They need not be accepted. */
     Set<String> flagNames() throws ReflectiveOperationException {
         Set<String> names = new TreeSet<>(matches(OPTION, run("agent --help").output()));
-        Class<?> table;
-        try {
-            table = loader.loadClass("dev.rollcall.agent.config.flags.EtcdFlags");
-        } catch (ClassNotFoundException e) {
-            table = loader.loadClass("dev.rollcall.agent.config.EtcdFlags");
-        }
+        Class<?> table = loader.loadClass("dev.rollcall.agent.config.flags.EtcdFlags");
         for (Field field : table.getDeclaredFields()) {
             field.setAccessible(true);
             if (field.get(null) instanceof Map<?, ?> flags) {

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.process;
 
+import dev.rollcall.agent.process.UpgradeTable.Break;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
@@ -13,12 +14,12 @@ import japicmp.model.JApiHasAccessModifier;
 import japicmp.model.JApiParameter;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -41,16 +42,15 @@ import org.apiguardian.api.API;
  */
 final class OfferedApi {
     private static final Pattern TYPE = Pattern.compile("L([\\w/$]+)[;<]");
+    private static final String NOT_BROUGHT = ": NOT_BROUGHT_BY ";
 
     private final BuiltJars release;
-    private final Predicate<String> isPublicPackage;
+    private final Map<String, API.Status> marks;
     private final Map<String, CtClass> offered = new TreeMap<>();
 
-    /** @param listed selects the public packages of a release that has no marks */
-    OfferedApi(BuiltJars release, Predicate<String> listed) throws NotFoundException {
+    OfferedApi(BuiltJars release) throws NotFoundException {
         this.release = release;
-        Map<String, API.Status> marks = PackageMarks.in(release.ours);
-        isPublicPackage = listed.and(name -> marks.get(name) != API.Status.INTERNAL);
+        marks = PackageMarks.in(release.ours);
         for (String name : release.classes) {
             if (!name.contains("$")) {
                 reach(name);
@@ -63,7 +63,7 @@ final class OfferedApi {
     }
 
     private void reach(String name) throws NotFoundException {
-        if (!isHidden(name) || !isPublicPackage.test(name.substring(0, name.lastIndexOf('.')))) {
+        if (!isHidden(name) || marks.get(packageOf(name)) == API.Status.INTERNAL) {
             return;
         }
         CtClass type = release.pool.get(name);
@@ -113,8 +113,31 @@ final class OfferedApi {
         return Stream.concat(Stream.of(fields), Stream.of(methods)).filter(member -> isVisible(member.getModifiers()));
     }
 
-    /** Each change that breaks sources or binaries, as the member and the kind of change. */
-    Set<String> breaksIn(BuiltJars later) throws NotFoundException, IOException {
+    private static String packageOf(String type) {
+        return type.substring(0, type.lastIndexOf('.'));
+    }
+
+    /** Each change that breaks sources or binaries. */
+    List<Break> breaksIn(BuiltJars later) throws NotFoundException, IOException {
+        return changesIn(later).stream()
+                .map(change -> new Break(change, spellings(change)))
+                .toList();
+    }
+
+    /** A row names a member as {@code Class.member}, and a constructor by its class. It can also withdraw a package or an artifact. */
+    private static List<List<String>> spellings(String change) {
+        String subject = change.split("[ (:]", 2)[0];
+        String pack = packageOf(subject);
+        String qualified = subject.replaceFirst("#new$", "").replace('$', '.').replace('#', '.');
+        List<String> names = new ArrayList<>(List.of(qualified.substring(pack.length() + 1), qualified, pack));
+        if (change.contains(NOT_BROUGHT)) {
+            names.add(change.substring(change.lastIndexOf(' ') + 1));
+        }
+        return names.stream().map(List::of).toList();
+    }
+
+    /** Describes each breaking change by the member and the kind of change. */
+    private Set<String> changesIn(BuiltJars later) throws NotFoundException, IOException {
         // Most classes are generated messages, which rarely change and take long to compare.
         Set<String> changed = new TreeSet<>();
         for (String name : offered.keySet()) {
@@ -170,7 +193,7 @@ final class OfferedApi {
                 release.broughtBy(id).stream()
                         .filter(name ->
                                 offered.containsKey(name) && later.classes.contains(name) && !kept.contains(name))
-                        .forEach(name -> breaks.add(name + ": NOT_BROUGHT_BY " + id));
+                        .forEach(name -> breaks.add(name + NOT_BROUGHT + id));
             }
         });
     }

@@ -2,6 +2,7 @@ package dev.rollcall.agent.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.rollcall.agent.process.UpgradeTable.Break;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -60,9 +61,32 @@ class OfferedApiTest {
         assertEquals(Set.of("p.A"), broken(release, moved));
     }
 
+    @Test
+    void breakPassesOnlyIfTheUpgradeTableNamesIt() throws Exception {
+        Path release =
+                jar("a", "", "", "public class A { public void a() {} public void b() {} public interface B {} }");
+        List<Break> members = breaks(release, jar("a", "", "", "public class A { public void b() {} }"));
+        for (String named : List.of("`A.a()`, `A.B`", "`p.A.a`, `p.A.B`", "`p`")) {
+            UpgradeTableTest.table(named).assertNames(members);
+        }
+        for (String other : List.of("", "`A`, `a`, `B`", "`A.b`", "`p.q`")) {
+            assertEquals(members, UpgradeTableTest.table(other).unnamed(members), other);
+        }
+        assertEquals(1, UpgradeTableTest.table("`A.a`").unnamed(members).size());
+
+        String source = "public class A {}";
+        List<Break> moved = breaks(jar("rollcall-a", "", "", source), jar("rollcall-b", "", "", source));
+        UpgradeTableTest.table("`rollcall-a`").assertNames(moved);
+        assertEquals(1, UpgradeTableTest.table("`rollcall-b`").unnamed(moved).size());
+    }
+
+    private static List<Break> breaks(Path release, Path... later) throws Exception {
+        return new OfferedApi(new BuiltJars(List.of(release))).breaksIn(new BuiltJars(List.of(later)));
+    }
+
     private static Set<String> broken(Path release, Path... later) throws Exception {
-        OfferedApi api = new OfferedApi(new BuiltJars(List.of(release)), name -> true);
-        return api.breaksIn(new BuiltJars(List.of(later))).stream()
+        return breaks(release, later).stream()
+                .map(Break::description)
                 .map(line -> line.substring(0, line.indexOf(':')))
                 .collect(Collectors.toSet());
     }

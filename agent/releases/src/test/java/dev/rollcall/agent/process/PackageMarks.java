@@ -21,9 +21,7 @@ final class PackageMarks {
     /** The public packages that the manual of a checkout lists. */
     static Map<String, API.Status> listedIn(Path tree) throws IOException {
         Map<String, API.Status> listed = new TreeMap<>();
-        Path page = tree.resolve("docs/reference/java-packages.md");
-        Path pageBefore040 = tree.resolve("docs").resolve("api.md");
-        ROW.matcher(Files.readString(Files.exists(page) ? page : pageBefore040))
+        ROW.matcher(Files.readString(tree.resolve("docs/reference/java-packages.md")))
                 .results()
                 .forEach(row -> listed.put(
                         row.group(1),

@@ -1,46 +1,38 @@
 package dev.rollcall.agent.process;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A release that {@code .ci/releases} lists. Use {@code @MethodSource(Release.ALL)} to test each.
+ * The release that {@code .ci/releases} names.
  *
  * @param commit the full ID of its commit
  * @param version the version that it reports
  */
 record Release(String commit, String version) {
-    static final String ALL = "dev.rollcall.agent.process.Release#all";
-
     /** The root of this checkout. */
     static final Path CHECKOUT =
             Path.of(System.getProperty("basedir", ""), "../..").toAbsolutePath().normalize();
 
-    /** All releases, oldest first. */
-    static List<Release> all() throws IOException {
-        return Files.readAllLines(CHECKOUT.resolve(".ci/releases")).stream()
-                .map(String::strip)
-                .filter(line -> !line.isEmpty() && !line.startsWith("#"))
-                .map(line -> line.split("\\s+", -1))
-                .map(words -> new Release(words[0], words[1]))
-                .toList();
-    }
+    static final Release LAST = read();
 
-    /** The first release with a version. */
-    static Release of(String version) throws IOException {
-        return all().stream()
-                .filter(release -> release.version.equals(version))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    /** Whether this is that version or a later one. */
-    boolean since(String first) throws IOException {
-        return all().indexOf(this) >= all().indexOf(of(first));
+    private static Release read() {
+        try {
+            List<String> lines = Files.readAllLines(CHECKOUT.resolve(".ci/releases")).stream()
+                    .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                    .toList();
+            assertEquals(1, lines.size(), ".ci/releases must name the last release, and no other");
+            String[] words = lines.get(0).strip().split("\\s+", -1);
+            return new Release(words[0], words[1]);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** The short ID of the commit. */

@@ -21,39 +21,16 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs the gateway files that each release prints or ships, with an agent and {@code rollcall template} of this build. Only
+ * Runs the gateway files that the last release prints or ships, with an agent and {@code rollcall template} of this build. Only
  * addresses are replaced.
  */
 @SuppressWarnings("NullAway.Init")
 class ReleasedGatewaysIT {
     private static final String PRINTED = "xds bootstrap envoy";
     private static final String STANDBY = "127.0.0.4";
-
-    /** By the release that has added them: a command, or a file in {@code sidecar-examples} with options for its template. */
-    private static final Map<String, List<String>> FILES = Map.of(
-            "0.2.0",
-            List.of(
-                    PRINTED,
-                    PRINTED + " --service=web",
-                    "envoy/envoy.yaml",
-                    "haproxy/haproxy.cfg",
-                    "nginx/dns.conf",
-                    "nginx/upstreams.conf.ftl",
-                    "traefik/traefik.yml"),
-            "0.3.0",
-            List.of("haproxy/haproxy.cfg.ftl"),
-            "0.4.0",
-            List.of(
-                    "traefik/routes.yml.ftl",
-                    PRINTED + " --no-resilience",
-                    PRINTED + " --no-resilience --service=web",
-                    "haproxy/haproxy.cfg.ftl --no-resilience",
-                    "nginx/upstreams.conf.ftl --no-resilience",
-                    "traefik/routes.yml.ftl --no-resilience"));
 
     @TempDir
     static Path outputs;
@@ -103,22 +80,31 @@ class ReleasedGatewaysIT {
         west.close();
     }
 
-    static List<Arguments> files() throws IOException {
-        List<Arguments> all = new ArrayList<>();
-        List<String> files = new ArrayList<>();
-        for (Release release : Release.all()) {
-            files.addAll(FILES.getOrDefault(release.version(), List.of()));
-            files.forEach(file -> all.add(Arguments.of(release, file)));
-        }
-        return all;
-    }
-
+    /** @param file a command, or a file in {@code sidecar-examples} with options for its template */
     @ParameterizedTest
-    @MethodSource("files")
-    void forwardsToEachInstance(Release release, String file) throws Exception {
-        List<String> command = command(release, file);
+    @ValueSource(
+            strings = {
+                PRINTED,
+                PRINTED + " --service=web",
+                PRINTED + " --no-resilience",
+                PRINTED + " --no-resilience --service=web",
+                "caddy/Caddyfile",
+                "envoy/envoy.yaml",
+                "haproxy/haproxy.cfg",
+                "haproxy/haproxy.cfg.ftl",
+                "haproxy/haproxy.cfg.ftl --no-resilience",
+                "nginx/dns.conf",
+                "nginx/upstreams.conf.ftl",
+                "nginx/upstreams.conf.ftl --no-resilience",
+                "traefik/traefik.yml",
+                "traefik/routes.yml.ftl",
+                "traefik/routes.yml.ftl --no-resilience"
+            })
+    void forwardsToEachInstance(String file) throws Exception {
+        List<String> command = command(Release.LAST, file);
         Program.assume(command.get(0));
-        try (RunningCommand gateway = new RunningCommand(directory, List.of(), command)) {
+        List<String> inOwnHome = List.of("env", "XDG_CONFIG_HOME=" + directory, "XDG_DATA_HOME=" + directory);
+        try (RunningCommand gateway = new RunningCommand(directory, inOwnHome, command)) {
             for (int status : List.of(202, 203)) {
                 try {
                     Await.until("a response has status " + status, () -> status() == status);
@@ -151,6 +137,7 @@ class ReleasedGatewaysIT {
         }
         String written = write(source.getFileName().toString().replace(".ftl", ""), text);
         return switch (words[0]) {
+            case "caddy/Caddyfile" -> List.of("caddy", "run", "--config", written);
             case "envoy/envoy.yaml" -> envoy(written);
             case "haproxy/haproxy.cfg", "haproxy/haproxy.cfg.ftl" -> List.of("haproxy", "-db", "-f", written);
             case "nginx/dns.conf" -> nginx(written);

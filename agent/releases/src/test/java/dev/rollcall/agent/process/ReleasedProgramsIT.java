@@ -27,11 +27,10 @@ import javax.tools.ToolProvider;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/** Programs written against a release compile and run with the libraries and an agent of this build. */
+/** Programs written against the last release compile and run with the libraries and an agent of this build. */
 class ReleasedProgramsIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String EXAMPLES = "sidecar-examples/target/rollcall-sidecar-examples.jar";
@@ -62,38 +61,39 @@ class ReleasedProgramsIT {
         agent.close();
     }
 
-    @ParameterizedTest
-    @MethodSource(Release.ALL)
-    void gatewayCompilesAndRoutes(Release release, @TempDir Path directory) throws Exception {
-        Path sources = release.tree().resolve("sidecar-examples/src/main/java");
-        Path classes = compile(sources, exampleLibraries(), directory.resolve("classes"));
+    @Test
+    void gatewayCompilesAndRoutes(@TempDir Path directory) throws Exception {
+        Path sources = Release.LAST.tree().resolve("sidecar-examples/src/main/java");
+        Path classes = compile(sources, libraries(Release.CHECKOUT), directory.resolve("classes"));
         assertGatewayRoutes(classes, directory);
     }
 
-    @ParameterizedTest
-    @MethodSource(Release.ALL)
-    void builtGatewayRoutes(Release release, @TempDir Path directory) throws Exception {
+    @Test
+    void builtGatewayRoutes(@TempDir Path directory) throws Exception {
         // Beside the copy, the Class-Path of the manifest finds none of the release's libraries.
-        assertGatewayRoutes(Files.copy(release.tree().resolve(EXAMPLES), directory.resolve("examples.jar")), directory);
+        assertGatewayRoutes(
+                Files.copy(Release.LAST.tree().resolve(EXAMPLES), directory.resolve("examples.jar")), directory);
     }
 
-    /** Each release has a program in {@code src/test/resources/programs} that uses its etcd client. */
-    @ParameterizedTest
-    @MethodSource(Release.ALL)
-    void etcdClientCompilesAndItsOldClassesRun(Release release, @TempDir Path directory) throws Exception {
-        Path sources = Release.CHECKOUT.resolve("agent/releases/src/test/resources/programs/" + release.name());
-        String libraries = System.getProperty("rollcall.jar")
-                + File.pathSeparator
-                + Release.CHECKOUT.resolve("agent/all/target/classes");
+    /** The programs follow the manual of the release. {@link SecureUpgradeIT} runs the other one. */
+    @Test
+    void programOfTheGuideCompilesAndItsOldClassesRun(@TempDir Path directory) throws Exception {
+        Path sources = Release.CHECKOUT.resolve("agent/releases/src/test/resources/programs");
+        // The resolver leaves it to the program to depend on Micrometer.
+        String micrometer = files(Release.LAST.jar().resolveSibling("lib"), ".jar").stream()
+                .filter(jar -> jar.contains("micrometer"))
+                .collect(Collectors.joining(File.pathSeparator, File.pathSeparator, ""));
+        String libraries = libraries(Release.CHECKOUT) + micrometer;
         compile(sources, libraries, directory.resolve("new"));
-        Path classes = compile(sources, release.jar().toString(), directory.resolve("old"));
+        Path classes = compile(sources, libraries(Release.LAST.tree()) + micrometer, directory.resolve("old"));
         Path log = directory.resolve("log");
-        Process program = java(classes, libraries, log, "EtcdProgram", "127.0.0.1:" + agent.clientPort());
+        Process program =
+                java(classes, libraries, log, "GuideProgram", "127.0.0.1:" + agent.clientPort(), directory + "/cache");
         try {
             assertTrue(program.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS), Files.readString(log));
             assertEquals(0, program.exitValue(), Files.readString(log));
             assertEquals(
-                    List.of("> read blue", "> watched green", "> refused 5 etcdserver: requested lease not found"),
+                    List.of("> picked 8080", "> no endpoint", "> web got /hello", "> metrics true"),
                     Files.readAllLines(log).stream()
                             .filter(line -> line.startsWith("> "))
                             .toList());
@@ -107,7 +107,7 @@ class ReleasedProgramsIT {
         Path log = directory.resolve("log");
         Process gateway = java(
                 classes,
-                exampleLibraries(),
+                libraries(Release.CHECKOUT),
                 log,
                 "dev.rollcall.examples.Gateway",
                 "--agents",
@@ -132,8 +132,9 @@ class ReleasedProgramsIT {
         }
     }
 
-    private static String exampleLibraries() throws IOException {
-        return files(Release.CHECKOUT.resolve("sidecar-examples/target/lib"), ".jar").stream()
+    /** The library and the resolver of a build, with their dependencies. */
+    private static String libraries(Path tree) throws IOException {
+        return files(tree.resolve("sidecar-examples/target/lib"), ".jar").stream()
                 .collect(Collectors.joining(File.pathSeparator));
     }
 

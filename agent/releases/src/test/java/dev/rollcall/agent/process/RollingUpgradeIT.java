@@ -5,11 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.base.Version;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.storage.api.AuthRoleAddRequest;
-import dev.rollcall.storage.api.AuthRoleListRequest;
-import dev.rollcall.storage.api.AuthRoleListResponse;
 import dev.rollcall.storage.api.KeyValue;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -27,17 +23,16 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/** Follows {@code docs/operate/upgrading.md} from each release to this build and back, under writers and a gateway. */
+/** Follows {@code docs/operate/upgrading.md} from the last release to this build and back, under writers and a gateway. */
 @LongTest
 class RollingUpgradeIT {
     private static final int WRITES = 50;
     private static final int REQUESTS = 10;
 
-    /** The fields of an instance that every release lists. */
+    /** The fields of an instance that the lists of all agents must agree on. */
     private static final List<String> FIELDS =
             List.of("id", "address", "port", "status", "zone", "tags", "meta", "weight");
 
@@ -47,32 +42,38 @@ class RollingUpgradeIT {
 
     private record Step(int agent, Path jar) {}
 
-    /** The short form takes only the newest release. */
-    static List<Release> releases() throws IOException {
-        List<Release> all = Release.all();
-        return TestBuild.FULL ? all : List.of(all.get(all.size() - 1));
-    }
-
-    @ParameterizedTest
-    @MethodSource("releases")
-    void upgradesAndGoesBack(Release release, @TempDir Path directory) throws Exception {
+    @Test
+    void upgradesAndGoesBack(@TempDir Path directory) throws Exception {
+        Release release = Release.LAST;
         List<Step> steps = steps(release.jar());
         try (TestCluster cluster = new TestCluster(directory);
-                ServiceTraffic traffic = new ServiceTraffic(cluster)) {
-            IntStream.range(0, cluster.size()).forEach(i -> cluster.agent(i).setJar(release.jar()));
-            // The first release refuses a data directory for a client agent.
-            cluster.agent(TestCluster.VOTERS).without("--data-dir").withArguments("--name=sidecar");
+                ServiceTraffic traffic = new ServiceTraffic()) {
+            for (int i = 0; i < cluster.size(); i++) {
+                cluster.agent(i).setJar(release.jar());
+                cluster.agent(i)
+                        .withArguments(
+                                "--service=web",
+                                "--service-id=web-" + i,
+                                "--service-address=127.0.0.1",
+                                "--service-port=" + traffic.startInstance("127.0.0.1"),
+                                "--service-tag=t" + i,
+                                "--service-meta=agent=" + i,
+                                "--service-weight=" + (10 + i),
+                                "--drain-delay=100ms");
+            }
+            cluster.agent(TestCluster.VOTERS).withArguments("--name=sidecar");
             cluster.start();
             awaitSameInstances(cluster);
-            traffic.start(release, directory);
             List<String> urls =
                     IntStream.range(0, cluster.size()).mapToObj(cluster::url).toList();
+            String agents = String.join(",", urls).replace("http://", "");
+            traffic.startGateway(
+                    directory, "/web/", "dev.rollcall.examples.Gateway", "--agents", agents, "--retries", "off");
+            traffic.repeat("a client of each agent", () -> assertNoEmptyList(cluster));
             try (SingleAttemptWriters writers = new SingleAttemptWriters(urls, 1)) {
                 for (Step step : steps) {
                     AgentProcess agent = cluster.agent(step.agent());
-                    if (release.since("0.3.0") || !step.jar().equals(AgentProcess.currentJar())) {
-                        StoredData.send(URI.create(cluster.url(step.agent())).getPort(), "POST /v1/agent/handover");
-                    }
+                    StoredData.send(URI.create(cluster.url(step.agent())).getPort(), "POST /v1/agent/handover");
                     assertEquals(0, agent.terminate(), agent::log);
                     agent.setJar(step.jar());
                     agent.start();
@@ -118,8 +119,21 @@ class RollingUpgradeIT {
         return steps;
     }
 
+    private static void assertNoEmptyList(TestCluster cluster) throws InterruptedException {
+        for (int i = 0; i < cluster.size(); i++) {
+            try {
+                var response = cluster.get(i, "/v1/services/web");
+                assertTrue(
+                        response.statusCode() != 200 || response.body().contains("\"web-"),
+                        cluster.agent(i) + " lists no endpoint: " + response.body());
+            } catch (IOException e) {
+                // The agent is restarting.
+            }
+        }
+    }
+
     /** The step of the manual. */
-    private static void awaitDoctor(String options) {
+    static void awaitDoctor(String options) {
         Awaitility.await()
                 .pollDelay(Duration.ZERO)
                 .atMost(Duration.ofMinutes(2))
@@ -179,36 +193,5 @@ class RollingUpgradeIT {
                                 && line.contains(Version.COMMIT)),
                 doctor.output());
         assertFalse(doctor.output().contains("data: "), doctor.output());
-    }
-
-    /** The first user or role changes the format of the state file. */
-    @ParameterizedTest
-    @MethodSource(Release.ALL)
-    void releaseKeepsRolesOrRefusesThem(Release release, @TempDir Path directory) {
-        Path jar = release.jar();
-        try (AgentProcess agent = AgentProcess.singleVoter("n1", directory)) {
-            AgentMonitor monitor = new AgentMonitor(agent.clientPort());
-            agent.start();
-            monitor.awaitReady();
-            try (StoreClient store = new StoreClient(agent.clientPort())) {
-                store.call(EtcdMethod.ROLE_ADD, AuthRoleAddRequest.newBuilder().setName("app"));
-            }
-            assertEquals(0, agent.terminate(), agent::log);
-            agent.setJar(jar);
-            agent.start();
-            Await.until(
-                    "the release starts or exits",
-                    () -> !agent.alive() || monitor.get("/readyz").statusCode() == 200);
-            if (agent.alive()) {
-                try (StoreClient store = new StoreClient(agent.clientPort())) {
-                    var roles = store.call(
-                            EtcdMethod.ROLE_LIST, AuthRoleListRequest.newBuilder(), AuthRoleListResponse.parser());
-                    assertEquals(List.of("app"), roles.getRolesList());
-                }
-            } else {
-                assertEquals(1, agent.awaitExit());
-                assertTrue(agent.log().contains("start it with the newer version"), agent::log);
-            }
-        }
     }
 }

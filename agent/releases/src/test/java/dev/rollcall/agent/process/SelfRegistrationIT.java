@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code rollcall run}, the library and the commands with registered names, at agents of this build and of 0.2.0. */
+/** Tests {@code rollcall run}, the library and the commands with registered names, at agents of this build and of the last release. */
 class SelfRegistrationIT {
     private static final String NAME = "Order_Service.v2";
     private static final Path CURRENT = AgentProcess.currentJar();
@@ -111,7 +111,7 @@ class SelfRegistrationIT {
 
     @Test
     void registrationsOutlastADowngradeAndAnUpgrade() throws Exception {
-        Path release = Release.of("0.2.0").jar();
+        Path release = Release.LAST.jar();
         String[] checks = {
             "--service-weight=7",
             "--service-tag=t",
@@ -137,61 +137,16 @@ class SelfRegistrationIT {
                 assertEquals(
                         Labels.ofInstance("My_Lib-80", "n1"),
                         firstEndpoint(client, "My_Lib").id());
-                Await.until("run has changed the API", () -> run.err().contains("registered it again"));
                 for (String name : List.of("new", "old")) {
                     await(
                             "instances " + name,
                             Labels.ofInstance(name + "-" + port.getLocalPort(), "n1") + " .* passing +- +7 ");
                 }
                 assertEquals(inConsul("old"), inConsul("new"));
-                if (jar.equals(release)) {
-                    ServiceRegistration brief = client.register(RegistrationOptions.of("brief.v1", 80)
-                            .withWanAddress("127.0.2.1:81")
-                            .withDrainDelay(Duration.ZERO));
-                    await("kv get --prefix rollcall/instances/brief", "wan.*127.0.2.1");
-                    assertFindsNamesButNoSubsets(client);
-                    brief.close();
-                    await("instances brief.v1", "no instance");
-                }
             }
             end(run, "new");
             end(released, "old");
         }
-    }
-
-    @Test
-    void splitAndDoctorNameAnAgentThatIgnoresRules() throws Exception {
-        start(CURRENT);
-        try (AgentProcess old = new AgentProcess(
-                "old",
-                directory,
-                List.of(
-                        "--name=old",
-                        "--role=client",
-                        "--join=" + endpoint,
-                        "--data-dir=" + directory.resolve("old"),
-                        "--listen-client-urls=http://127.0.0.1:"
-                                + TestCluster.ports(1).get(0)))) {
-            old.setJar(Release.of("0.2.0").jar());
-            old.start();
-            await("register web --address=127.0.0.9 --port=1 --tag=green", "web");
-            for (String command : List.of("split web green=100", "doctor")) {
-                await(command, "ignore splits.*upgrade old");
-            }
-        }
-    }
-
-    private void assertFindsNamesButNoSubsets(RollcallClient client) throws Exception {
-        assertEquals("brief.v1", firstEndpoint(client, "brief.v1").name());
-        CompletableFuture<List<ServiceEndpoint>> subset = new CompletableFuture<>();
-        client.subscribe("new?tag=t", subset::complete);
-        assertEquals(List.of(), subset.get(1, TimeUnit.MINUTES));
-        await("instances brief.v1", "passing");
-        await("instances t.new", "older than 0.3.0");
-        await("split new t=10", "older than 0.3.0");
-        Path template =
-                Files.writeString(directory.resolve("t.ftl"), "${service('brief.v1')?size} ${service('t.new')?size}");
-        await("template --once " + template, "1 0");
     }
 
     /** Returns what Consul's API shows of a service and its checks, without what differs between two services. */

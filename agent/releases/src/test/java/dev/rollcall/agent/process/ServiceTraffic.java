@@ -1,118 +1,94 @@
 package dev.rollcall.agent.process;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import com.sun.net.httpserver.HttpServer;
 import dev.rollcall.registry.fixture.Await;
-import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.IntStream;
+import org.awaitility.core.ThrowingRunnable;
 import org.jspecify.annotations.Nullable;
 
-/** An instance of the service {@code web} beside each agent, and constant requests to them through the gateway of a release. */
+/** Instances of a service, a gateway with the libraries of the last release, and clients that send constant requests. */
 final class ServiceTraffic implements AutoCloseable {
     private static final long PAUSE_MS = 25;
 
-    private final TestCluster cluster;
     private final List<HttpServer> instances = new ArrayList<>();
-    private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(2);
-    private final AgentMonitor gateway = new AgentMonitor(TestCluster.ports(1).get(0));
+    private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(4);
     private final Set<String> failures = ConcurrentHashMap.newKeySet();
-    private final AtomicLong requests = new AtomicLong();
+    private final Map<String, AtomicLong> requests = new HashMap<>();
     private @Nullable Process process;
 
-    /** Starts the instances, and adds their flags to the agents. */
-    ServiceTraffic(TestCluster cluster) throws IOException {
-        this.cluster = cluster;
-        for (int i = 0; i < cluster.size(); i++) {
-            HttpServer instance = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-            instance.createContext("/", exchange -> {
-                exchange.sendResponseHeaders(200, -1);
-                exchange.close();
-            });
-            instance.start();
-            instances.add(instance);
-            cluster.agent(i)
-                    .withArguments(
-                            "--service=web",
-                            "--service-id=web-" + i,
-                            "--service-address=127.0.0.1",
-                            "--service-port=" + instance.getAddress().getPort(),
-                            "--service-tag=t" + i,
-                            "--service-meta=agent=" + i,
-                            "--service-weight=" + (10 + i),
-                            "--drain-delay=100ms");
-        }
+    /** Starts a server that responds with 200, and returns its port. */
+    int startInstance(String address) throws IOException {
+        HttpServer instance = HttpServer.create(new InetSocketAddress(address, 0), 0);
+        instance.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(200, -1);
+            exchange.close();
+        });
+        instance.start();
+        instances.add(instance);
+        return instance.getAddress().getPort();
     }
 
-    /** Starts the gateway, without retries, and the requests. */
-    void start(Release release, Path directory) throws IOException {
-        Path examples = release.tree().resolve("sidecar-examples/target");
-        process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        examples.resolve("rollcall-sidecar-examples.jar") + ":" + examples + "/lib/*",
-                        "dev.rollcall.examples.Gateway",
-                        "--agents",
-                        String.join(
-                                ",",
-                                IntStream.range(0, cluster.size())
-                                        .mapToObj(i -> cluster.url(i).replace("http://", ""))
-                                        .toList()),
-                        "--port",
-                        String.valueOf(gateway.port()),
-                        "--retries",
-                        "off")
+    /**
+     * Starts the gateway, and a client that requests a path from it.
+     *
+     * @param program its class or source file and its arguments, to which {@code --port} is added
+     */
+    void startGateway(Path directory, String path, String... program) throws IOException {
+        AgentMonitor gateway = new AgentMonitor(TestCluster.ports(1).get(0));
+        Path examples = Release.LAST.tree().resolve("sidecar-examples/target");
+        List<String> command = new ArrayList<>(AgentProcess.JAVA);
+        command.addAll(List.of("-cp", examples.resolve("rollcall-sidecar-examples.jar") + ":" + examples + "/lib/*"));
+        command.addAll(List.of(program));
+        command.addAll(List.of("--port", String.valueOf(gateway.port())));
+        process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("gateway.log").toFile())
                 .start();
-        Await.until("the gateway forwards requests", () -> gateway.get("/web/").statusCode() == 200);
-        var unusedRequests = threads.scheduleWithFixedDelay(this::request, 0, PAUSE_MS, TimeUnit.MILLISECONDS);
-        var unusedLookups = threads.scheduleWithFixedDelay(this::lookUp, 0, PAUSE_MS, TimeUnit.MILLISECONDS);
+        Await.until("the gateway forwards requests", () -> gateway.get(path).statusCode() == 200);
+        repeat("the gateway's client", () -> {
+            var response = gateway.get(path);
+            assertEquals(200, response.statusCode(), response::body);
+        });
     }
 
-    private void request() {
-        try {
-            var response = gateway.get("/web/");
-            if (response.statusCode() != 200) {
-                failures.add("gateway: " + response.statusCode() + " " + response.body());
-            }
-        } catch (IOException | InterruptedException e) {
-            failures.add("gateway: " + e);
-        }
-        requests.incrementAndGet();
-    }
-
-    private void lookUp() {
-        for (int i = 0; i < cluster.size(); i++) {
+    /** Starts a client. Its request has failed if it throws. */
+    void repeat(String client, ThrowingRunnable request) {
+        AtomicLong count = new AtomicLong();
+        requests.put(client, count);
+        Runnable once = () -> {
             try {
-                var response = cluster.get(i, "/v1/services/web");
-                if (response.statusCode() == 200 && !response.body().contains("\"web-")) {
-                    failures.add(cluster.agent(i) + " lists no endpoint: " + new JsonObject(response.body()));
-                }
-            } catch (IOException | InterruptedException e) {
-                // The agent is restarting, or the test has ended.
+                request.run();
+            } catch (Throwable e) {
+                failures.add(client + ": " + e);
             }
-        }
+            count.incrementAndGet();
+        };
+        var unused = threads.scheduleWithFixedDelay(once, 0, PAUSE_MS, TimeUnit.MILLISECONDS);
     }
 
+    /** Waits until each client has ended that many more requests. */
     void awaitRequests(int more) {
-        long goal = requests.get() + more;
-        Await.until(more + " more requests through the gateway", () -> requests.get() >= goal);
+        Map<String, Long> goals = new HashMap<>();
+        requests.forEach((client, count) -> goals.put(client, count.get() + more));
+        requests.forEach((client, count) ->
+                Await.until(more + " more requests of " + client, () -> count.get() >= goals.getOrDefault(client, 0L)));
     }
 
-    /** The failed requests and the empty lists until now. */
+    /** The failed requests until now. */
     Set<String> failures() {
         return Set.copyOf(failures);
     }

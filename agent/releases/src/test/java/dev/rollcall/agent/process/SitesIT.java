@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.process.Callers.Who;
+import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -109,7 +110,7 @@ class SitesIT {
                 "w1",
                 "--bcrypt-cost=4 --certs-dir=DIR/certs --initial-cluster=w1=https://127.0.0.1:" + ports.get(4) + " "
                         + secure.listenUrls(west));
-        other.setJar(Release.of("0.2.0").jar());
+        other.setJar(Release.LAST.jar());
         other.start();
         agent(
                         "e1",
@@ -162,27 +163,26 @@ class SitesIT {
     }
 
     @Test
-    void warnsOfASiteWhoseVotersHaveAnotherDatacenter() {
+    void refusesALinkUnderAnotherNameThanTheDatacenterOfItsVoters() {
         plain.ok(voter, words("certs init --directory=DIR/certs --hosts=127.0.0.1," + Callers.REMOTE));
         String peers = "--initial-cluster=w1=https://127.0.0.1:" + ports.get(4);
         agent("w1", "--datacenter=west --certs-dir=DIR/certs " + peers + " " + secure.listenUrls(west))
                 .start();
-        AgentProcess own =
-                agent("e1", "--initial-cluster=e1=http://127.0.0.1:" + ports.get(1) + " " + plain.listenUrls(voter));
-        own.start();
+        agent("e1", "--initial-cluster=e1=http://127.0.0.1:" + ports.get(1) + " " + plain.listenUrls(voter))
+                .start();
         plain.awaitStatus(200, Who.LOCAL, voter, "GET /readyz");
         secure.awaitStatus(200, Who.LOCAL, west, "GET /readyz");
         String join = " --join=" + secure.url(Callers.REMOTE, west)
                 + " --join-cacert=DIR/certs/ca.crt --join-cert=DIR/certs/agent.crt --join-key=DIR/certs/agent.key";
 
-        String added = plain.ok(voter, words("site add north" + join));
-        assertTrue(added.contains("the link to north is up"), added);
-        String listed = plain.ok(voter, "site", "list");
-        for (String text : List.of(added, listed, plain.run(voter, "doctor").output(), own.log())) {
-            assertTrue(text.contains("--datacenter west"), text);
-        }
-        plain.ok(voter, words("site remove north"));
-        assertFalse(plain.ok(voter, words("site add west" + join)).contains("--datacenter"));
+        Await.until(
+                "the voter has named its cluster",
+                () -> secure.ok(west, "kv", "get", "rollcall/instances/.name").contains("west"));
+
+        AgentProcess.Result refused = plain.run(voter, words("site add north" + join));
+        assertTrue(refused.exitCode() != 0 && refused.output().contains("is the site west"), refused::output);
+        String added = plain.ok(voter, words("site add west" + join));
+        assertTrue(added.contains("the link to west is up"), added);
     }
 
     private void addWest() throws Exception {

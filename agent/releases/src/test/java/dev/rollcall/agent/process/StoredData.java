@@ -42,6 +42,9 @@ import java.util.TreeSet;
 
 /** Where the recorded data of a release is, and how its content is read from an agent. */
 final class StoredData {
+    /** Has a directory for each release, which is named after its commit. */
+    static final Path RECORDINGS = Release.CHECKOUT.resolve("agent/releases/src/test/data");
+
     static final String MEMBER = "n1";
     static final String PASSWORD = "recorded";
     static final String ARCHIVE = "data.zip";
@@ -59,10 +62,6 @@ final class StoredData {
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     private StoredData() {}
-
-    static Path directory(Release release) {
-        return Release.CHECKOUT.resolve("agent/releases/src/test/data").resolve(release.name());
-    }
 
     /** A client agent that holds only the services in use, and saves their names. */
     static AgentProcess sidecar(Path directory, int voterPort, int port) {
@@ -193,7 +192,7 @@ final class StoredData {
     static String send(int port, String request) throws IOException, InterruptedException {
         HttpResponse<String> response = HTTP.send(
                 AgentProbe.request("http://127.0.0.1:" + port, request).build(), HttpResponse.BodyHandlers.ofString());
-        assertEquals(200, response.statusCode(), response::body);
+        assertEquals(2, response.statusCode() / 100, () -> response + ": " + response.body());
         return response.body();
     }
 }

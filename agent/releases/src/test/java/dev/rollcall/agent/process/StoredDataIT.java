@@ -16,11 +16,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -30,9 +33,34 @@ class StoredDataIT {
     /** The release with another hash of the same keys. */
     private static final String OTHER_HASH = "8a8d120";
 
+    /** The short commits of all releases that have a recording. {@code -Dstored.release} selects some. */
+    static List<String> releases() throws IOException {
+        try (Stream<Path> all = Files.list(StoredData.RECORDINGS)) {
+            return all.map(directory -> directory.getFileName().toString())
+                    .filter(name -> name.matches(System.getProperty("stored.release", ".*")))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    private static List<String> releasesWith(String expectation) throws IOException {
+        List<String> found = new ArrayList<>();
+        for (String release : releases()) {
+            if (expected(release).containsKey(expectation)) {
+                found.add(release);
+            }
+        }
+        return found;
+    }
+
+    @Test
+    void lastReleaseIsRecorded() throws IOException {
+        assertTrue(releases().contains(Release.LAST.name()), "record it as agent/releases/README.md describes");
+    }
+
     @ParameterizedTest
-    @MethodSource(Release.ALL)
-    void opensDataDirectoryAndServices(Release release, @TempDir Path directory) throws Exception {
+    @MethodSource("releases")
+    void opensDataDirectoryAndServices(String release, @TempDir Path directory) throws Exception {
         JsonObject expected = unpack(release, directory);
         try (OtherSite west = new OtherSite(directory);
                 AgentProcess agent = agent(directory)) {
@@ -46,9 +74,9 @@ class StoredDataIT {
             }
             // The stored alarm keeps the agent from writing, so the next start must find the same state.
             start(agent);
-            assertFailsOver(release, expected, agent);
+            assertFailsOver(expected, agent);
             try (StoreClient store = connect(agent, expected)) {
-                assertCurrentState(release, expected, agent, store);
+                assertCurrentState(expected, agent, store);
             }
             agent.kill();
             for (boolean restarted : new boolean[] {false, true}) {
@@ -56,12 +84,12 @@ class StoredDataIT {
                 try (StoreClient store = connect(agent, expected)) {
                     assertHistory(release, expected, store, restarted);
                     if (!restarted) { // without the alarm, the agent moves its own services to a new lease
-                        assertCurrentState(release, expected, agent, store);
+                        assertCurrentState(expected, agent, store);
                     }
                     assertEquals(expected.getJsonArray("cluster"), StoredData.cluster(store));
                     store.alarm(AlarmAction.DEACTIVATE);
                     store.put("written", "by this build", 0);
-                    if (!restarted && release.since(StoredRouting.SINCE)) {
+                    if (!restarted && StoredRouting.isIn(expected)) {
                         awaitOwnInstance(store, expected.getLong("revision"));
                     }
                     if (expected.containsKey("merged")) {
@@ -77,7 +105,7 @@ class StoredDataIT {
                         assertContains(
                                 "services.json", new JsonObject(saved), new JsonObject(Files.readString(services)));
                     }
-                    if (restarted && release.since(StoredRouting.SINCE)) {
+                    if (restarted && StoredRouting.isIn(expected)) {
                         StoredRouting.assertLinkResumes(agent, west);
                     }
                     store.alarm(AlarmAction.ACTIVATE);
@@ -120,9 +148,9 @@ class StoredDataIT {
     }
 
     @ParameterizedTest
-    @MethodSource(Release.ALL)
+    @MethodSource("releases")
     @SuppressWarnings("try") // The other site only holds the address of the link.
-    void restoresSnapshot(Release release, @TempDir Path unpacked, @TempDir Path directory) throws Exception {
+    void restoresSnapshot(String release, @TempDir Path unpacked, @TempDir Path directory) throws Exception {
         JsonObject expected = unpack(release, unpacked);
         String peer = "http://127.0.0.1:" + TestCluster.ports(1).get(0);
         var restored = AgentProcess.command(
@@ -130,6 +158,7 @@ class StoredDataIT {
                 "snapshot",
                 "restore",
                 unpacked.resolve(StoredData.SNAPSHOT).toString(),
+                "--bump-revision=0", // keeps the history
                 "--name=" + StoredData.MEMBER,
                 "--data-dir=" + directory.resolve(StoredData.MEMBER),
                 "--initial-cluster=" + StoredData.MEMBER + "=" + peer,
@@ -140,13 +169,13 @@ class StoredDataIT {
             for (boolean restarted : new boolean[] {false, true}) {
                 start(agent);
                 if (!restarted) {
-                    assertFailsOver(release, expected, agent);
+                    assertFailsOver(expected, agent);
                 }
                 try (StoreClient store = connect(agent, expected)) {
                     assertHistory(release, expected, store, restarted);
-                    assertCurrentState(release, expected, agent, store);
+                    assertCurrentState(expected, agent, store);
                     store.put("written", "by this build", 0);
-                    if (restarted && release.since(StoredRouting.SINCE)) {
+                    if (restarted && StoredRouting.isIn(expected)) {
                         store.call(EtcdMethod.AUTH_DISABLE, AuthDisableRequest.newBuilder());
                         StoredRouting.assertImportKeepsItsOwner(agent);
                     }
@@ -156,14 +185,13 @@ class StoredDataIT {
         }
     }
 
-    static List<Release> withSavedLists() throws IOException {
-        List<Release> all = Release.all();
-        return all.subList(all.indexOf(Release.of(StoredLists.SINCE)), all.size());
+    static List<String> withSavedLists() throws IOException {
+        return releasesWith("savedLists");
     }
 
     @ParameterizedTest
     @MethodSource("withSavedLists")
-    void servesSavedListsWithoutAStore(Release release, @TempDir Path directory) throws Exception {
+    void servesSavedListsWithoutAStore(String release, @TempDir Path directory) throws Exception {
         JsonObject expected = unpack(release, directory);
         assertContains(
                 StoredLists.FILE,
@@ -171,17 +199,42 @@ class StoredDataIT {
                 StoredLists.read(AgentProcess.currentJar(), directory, expected.getInteger("port")));
     }
 
-    private static JsonObject unpack(Release release, Path directory) throws IOException {
-        Path recorded = StoredData.directory(release);
-        assertTrue(
-                Files.exists(recorded), "release " + release + " has no recorded data: see agent/releases/README.md");
+    static List<String> withDefinitions() throws IOException {
+        return releasesWith(StoredDefinitions.EXPECTATION);
+    }
+
+    @ParameterizedTest
+    @MethodSource("withDefinitions")
+    void keepsDefinitionsThatItWouldRefuse(String release, @TempDir Path directory) throws Exception {
+        Object expected = unpack(release, directory).getValue(StoredDefinitions.EXPECTATION);
+        try (AgentProcess agent = StoredDefinitions.agent(directory).withExistingCluster()) {
+            start(agent);
+            StoredDefinitions.assertCommandsAreRefused(agent);
+            // The agent writes the file from what it has read.
+            StoredData.put(agent, "/v1/agent/service/register", "{\"Name\":\"added\"}");
+            StoredData.put(agent, "/v1/agent/service/deregister/added", "");
+            assertEquals(0, agent.terminate(), agent::log);
+            assertContains(StoredData.SERVICES, expected, StoredDefinitions.saved(directory));
+
+            start(agent.withArguments("--enable-script-checks"));
+            StoredDefinitions.assertCommandsRun(agent);
+        }
+    }
+
+    private static JsonObject expected(String release) throws IOException {
+        return new JsonObject(
+                Files.readString(StoredData.RECORDINGS.resolve(release).resolve(StoredData.EXPECTED)));
+    }
+
+    private static JsonObject unpack(String release, Path directory) throws IOException {
+        Path recorded = StoredData.RECORDINGS.resolve(release);
         try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(recorded.resolve(StoredData.ARCHIVE)))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
                 Files.createDirectories(directory.resolve(entry.getName()).getParent());
                 Files.copy(zip, directory.resolve(entry.getName()));
             }
         }
-        return new JsonObject(Files.readString(recorded.resolve(StoredData.EXPECTED)));
+        return expected(release);
     }
 
     private static AgentProcess agent(Path directory) throws IOException {
@@ -212,7 +265,7 @@ class StoredDataIT {
     }
 
     /** Compares the stored revisions and the users, which an agent's own writes do not change. */
-    private static void assertHistory(Release release, JsonObject expected, StoreClient store, boolean restarted) {
+    private static void assertHistory(String release, JsonObject expected, StoreClient store, boolean restarted) {
         JsonObject content = expected.getJsonObject("content").copy();
         content.remove("leases");
         long revision = expected.getLong("revision");
@@ -220,7 +273,7 @@ class StoredDataIT {
                 "content",
                 content,
                 StoredData.content(store, expected.getLong("compacted"), revision, expected.getBoolean("users")));
-        if (!release.name().equals(OTHER_HASH)) {
+        if (!release.equals(OTHER_HASH)) {
             assertEquals(expected.getInteger("hash"), StoredData.hash(store, revision), "hashkv");
         }
         assertEquals(
@@ -233,35 +286,34 @@ class StoredDataIT {
      * Must follow the first start at once. The other site does not run, so its link is lost within seconds, and its copies then no
      * longer join local endpoints.
      */
-    private static void assertFailsOver(Release release, JsonObject expected, AgentProcess agent) throws IOException {
-        if (release.since(StoredRouting.SINCE)) {
+    private static void assertFailsOver(JsonObject expected, AgentProcess agent) throws IOException {
+        if (StoredRouting.isIn(expected)) {
             String page = StoredRouting.FAILOVER_PAGE;
             awaitPage(agent, page, expected.getJsonObject("pages").getValue(page));
             StoredRouting.assertFailsOver(agent);
         }
     }
 
-    private static void assertCurrentState(Release release, JsonObject expected, AgentProcess agent, StoreClient store)
+    private static void assertCurrentState(JsonObject expected, AgentProcess agent, StoreClient store)
             throws IOException {
         assertContains("leases", expected.getJsonObject("content").getValue("leases"), StoredData.leases(store));
         JsonObject pages = expected.getJsonObject("pages").copy();
-        if (release.since(StoredRouting.SINCE)) {
+        if (StoredRouting.isIn(expected)) {
             pages.getJsonObject(StoredRouting.FAILOVER_PAGE).remove("failedOverTo"); // see assertFailsOver
             StoredRouting.assertEffects(agent);
+        }
+        if (StoredInstances.isIn(expected)) {
+            StoredInstances.assertEffects(agent);
         }
         pages.forEach(page -> awaitPage(agent, page.getKey(), page.getValue()));
     }
 
     private static void awaitPage(AgentProcess agent, String path, Object expected) {
-        AgentMonitor monitor = new AgentMonitor(agent.clientPort());
         Awaitility.await()
                 .pollDelay(Duration.ZERO)
                 .atMost(Duration.ofMinutes(1))
-                .untilAsserted(() -> {
-                    var response = monitor.get(path);
-                    assertEquals(200, response.statusCode(), response::body);
-                    assertContains(path, expected, Json.decodeValue(response.body()));
-                });
+                .untilAsserted(() -> assertContains(
+                        path, expected, Json.decodeValue(StoredData.send(agent.clientPort(), "GET " + path))));
     }
 
     /** Requires equal values, except that objects may have further fields. */

@@ -43,12 +43,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Records the data for {@link StoredDataIT} of each release that has none. The release writes it, is killed, and reads it again
+ * Records the data for {@link StoredDataIT} of the last release. The release writes it, is killed, and reads it again
  * for the expectations. Runs only when it is named; the module's README has the command.
  */
 class StoredDataRecorder {
@@ -62,7 +61,7 @@ class StoredDataRecorder {
     private static final List<String> LOCAL_PAGES =
             List.of("/v1/agent/checks?filter=ServiceName!=orders%20and%20ServiceName!=my_app%20and%20ServiceName!=db");
 
-    /** Each sort of record that a release with a journal stores. */
+    /** Each sort of record that the release stores, except those of {@link StoredRouting}. */
     private static final List<String> RECORDS = List.of(
             "rollcall/instances/web/",
             "rollcall/instances/web ",
@@ -80,67 +79,49 @@ class StoredDataRecorder {
             "consul/kv-lock-delay/",
             "consul/sessions/");
 
-    @ParameterizedTest
-    @MethodSource(Release.ALL)
-    void recordData(Release release, @TempDir Path directory) throws Exception {
-        Path target = StoredData.directory(release);
+    @Test
+    void recordData(@TempDir Path directory) throws Exception {
+        Release release = Release.LAST;
+        Path target = StoredData.RECORDINGS.resolve(release.name());
         assumeFalse(Files.exists(target), target + " exists: delete it to record it again");
-        String help = AgentProcess.command(release.jar(), "agent", "--help").output();
-        boolean users = help.contains("--agent-user");
-        boolean consul = help.contains("--datacenter");
-        boolean journal = help.contains("--hold-used-only");
-        boolean routing = release.since(StoredRouting.SINCE);
         JsonObject expected = new JsonObject();
+        Map<String, byte[]> files = new TreeMap<>();
         try (OtherSite west = new OtherSite(directory);
                 AgentProcess voter = AgentProcess.singleVoter(StoredData.MEMBER, directory)) {
             voter.setJar(release.jar());
-            if (users) {
-                StoredData.withUser(voter, directory).withArguments("--enable-script-checks", "--bcrypt-cost=4");
-            }
+            StoredData.withUser(voter, directory).withArguments("--enable-script-checks", "--bcrypt-cost=4");
             AgentMonitor monitor = new AgentMonitor(voter.clientPort());
             voter.start();
             monitor.awaitReady();
             Path data = directory.resolve(StoredData.MEMBER);
-            Map<String, byte[]> files = new TreeMap<>();
             long compacted;
             long revision;
             try (StoreClient store = new StoreClient(voter.clientPort())) {
                 compacted = writeKeys(store);
                 addAndRemoveLearner(store);
-                registerInstance(release, directory, monitor, consul);
-                if (routing) {
-                    StoredRouting.write(release, voter, west, directory);
-                    StoredRouting.assertFailsOver(voter);
-                    StoredRouting.assertEffects(voter);
-                    StoredRouting.RECORDS.forEach(prefix -> awaitKey(store, prefix));
-                }
-                if (consul) {
-                    writeThroughConsulApi(voter);
-                }
-                if (journal) {
-                    useService(release, directory, voter, store);
-                    registerExternalServices(voter);
-                    fillJournal(voter);
-                    StoredData.send(voter.clientPort(), "POST /v1/services/web/confirm");
-                    RECORDS.forEach(prefix -> awaitKey(store, prefix));
-                }
-                if (users) {
-                    enableAuthentication(store);
-                }
-                if (journal) {
-                    expected.put("token", createToken(store).getSecret());
-                    TokenCreateResponse revoked = createToken(store);
-                    store.call(
-                            EtcdMethod.TOKEN_REVOKE,
-                            TokenRevokeRequest.newBuilder()
-                                    .setId(revoked.getToken().getId()));
-                    expected.put("revokedToken", revoked.getSecret());
-                }
-                if (release.since(StoredLists.SINCE)) {
-                    files.put(StoredLists.FILE, StoredLists.write(release, voter, directory));
-                    expected.put("savedLists", StoredLists.read(release.jar(), directory, voter.clientPort()));
-                    StoredRouting.assertEffects(voter);
-                }
+                registerInstance(release, directory, monitor);
+                StoredRouting.write(release, voter, west, directory);
+                StoredRouting.assertFailsOver(voter);
+                StoredRouting.assertEffects(voter);
+                StoredRouting.RECORDS.forEach(prefix -> awaitKey(store, prefix));
+                StoredInstances.write(voter);
+                StoredInstances.assertEffects(voter);
+                writeThroughConsulApi(voter);
+                useService(release, directory, voter, store);
+                registerExternalServices(voter);
+                fillJournal(voter);
+                StoredData.send(voter.clientPort(), "POST /v1/services/web/confirm");
+                RECORDS.forEach(prefix -> awaitKey(store, prefix));
+                enableAuthentication(store);
+                expected.put("token", createToken(store).getSecret());
+                TokenCreateResponse revoked = createToken(store);
+                store.call(
+                        EtcdMethod.TOKEN_REVOKE,
+                        TokenRevokeRequest.newBuilder().setId(revoked.getToken().getId()));
+                expected.put("revokedToken", revoked.getSecret());
+                files.put(StoredLists.FILE, StoredLists.write(release, voter, directory));
+                expected.put("savedLists", StoredLists.read(release.jar(), directory, voter.clientPort()));
+                StoredRouting.assertEffects(voter);
                 revision = writeToLogAndKill(voter, store, data, files);
             }
             assertTrue(
@@ -150,53 +131,45 @@ class StoredDataRecorder {
 
             voter.start();
             monitor.awaitReady();
-            JsonObject routed = new JsonObject();
-            if (routing) {
-                // The alarm keeps the link from resuming, so it soon counts as lost, and the lists change.
-                StoredRouting.assertFailsOver(voter);
-                routed = withoutIndexes(voter, StoredRouting.PAGES);
-            }
+            // The alarm keeps the link from resuming, so it soon counts as lost, and the lists change.
+            StoredRouting.assertFailsOver(voter);
+            JsonObject routed = withoutIndexes(voter, StoredRouting.PAGES);
             expected.put("port", voter.clientPort())
-                    .put("users", users)
+                    .put("users", true)
                     .put("compacted", compacted)
                     .put("revision", revision)
-                    .put("pages", pages(monitor).mergeIn(routed));
-            if (consul) {
-                expected.put(
-                        "services",
-                        new JsonObject(monitor.get("/v1/agent/services").body()));
-            }
+                    .put("pages", pages(monitor).mergeIn(routed))
+                    .put(
+                            "services",
+                            new JsonObject(monitor.get("/v1/agent/services").body()));
             try (StoreClient store = new StoreClient(voter.clientPort())) {
-                if (users) {
-                    store.logIn("root", StoredData.PASSWORD);
-                }
+                store.logIn("root", StoredData.PASSWORD);
                 expected.put("hash", StoredData.hash(store, revision))
                         .put("cluster", StoredData.cluster(store))
-                        .put("content", StoredData.content(store, compacted, revision, users));
+                        .put("content", StoredData.content(store, compacted, revision, true));
                 files.put(StoredData.SNAPSHOT, store.snapshot());
             }
-            if (routing) {
-                StoredRouting.assertEffects(voter);
-                west.voter.terminate();
-                files.putAll(files(directory.resolve(OtherSite.MEMBER)));
-            }
-            if (journal) {
-                assertTrue(files.getOrDefault(StoredData.MEMBER + "/" + StoredData.JOURNAL, new byte[0]).length > 0);
-                files.put(StoredData.USED_SERVICES, Files.readAllBytes(directory.resolve(StoredData.USED_SERVICES)));
-                expected.getJsonObject("pages").mergeIn(withoutIndexes(voter, EXTERNAL_PAGES));
-                expected.put("localPages", withoutIndexes(voter, LOCAL_PAGES));
-                if (release.version().equals("0.2.0")) {
-                    // It merges the journal of an earlier run only with a change.
-                    StoredData.put(voter, "/v1/agent/check/pass/disk", "");
-                }
-                voter.terminate();
-                JsonObject merged = new JsonObject(Files.readString(data.resolve(StoredData.SERVICES)));
-                merged.remove("id");
-                merged.remove("instances"); // has TTLs that expire before a test
-                expected.put("merged", merged);
-            }
-            write(target, files, expected);
+            StoredRouting.assertEffects(voter);
+            StoredInstances.assertEffects(voter);
+            west.voter.terminate();
+            files.putAll(files(directory.resolve(OtherSite.MEMBER)));
+            assertTrue(files.getOrDefault(StoredData.MEMBER + "/" + StoredData.JOURNAL, new byte[0]).length > 0);
+            files.put(StoredData.USED_SERVICES, Files.readAllBytes(directory.resolve(StoredData.USED_SERVICES)));
+            expected.getJsonObject("pages")
+                    .mergeIn(withoutIndexes(voter, EXTERNAL_PAGES))
+                    .mergeIn(withoutIndexes(voter, StoredInstances.PAGES));
+            expected.put("localPages", withoutIndexes(voter, LOCAL_PAGES));
+            voter.terminate();
+            JsonObject merged = new JsonObject(Files.readString(data.resolve(StoredData.SERVICES)));
+            merged.remove("id");
+            // The other instances have TTLs that expire before a test.
+            merged.getJsonObject("instances").fieldNames().retainAll(List.of(StoredInstances.WARMED_UP));
+            expected.put("merged", merged);
         }
+        StoredDefinitions.write(release, directory);
+        expected.put(StoredDefinitions.EXPECTATION, StoredDefinitions.saved(directory));
+        files.putAll(files(directory.resolve(StoredDefinitions.MEMBER)));
+        write(target, files, expected);
     }
 
     /** Adds the files of the killed voter, and returns its revision. A lock keeps the last entries out of the state file. */
@@ -346,7 +319,7 @@ class StoredDataRecorder {
     }
 
     /** Its agent is killed, so the instance stays for its TTL. */
-    private static void registerInstance(Release release, Path directory, AgentMonitor voter, boolean history) {
+    private static void registerInstance(Release release, Path directory, AgentMonitor voter) {
         try (AgentProcess sidecar = new AgentProcess(
                 "sidecar",
                 directory,
@@ -368,8 +341,7 @@ class StoredDataRecorder {
             Await.until(
                     "the instance passes", () -> voter.get(PAGES.get(0)).body().contains("passing"));
             Await.until(
-                    "the history has it",
-                    () -> !history || voter.get(PAGES.get(1)).body().contains("passing"));
+                    "the history has it", () -> voter.get(PAGES.get(1)).body().contains("passing"));
         }
     }
 
@@ -413,21 +385,18 @@ class StoredDataRecorder {
         store.logIn("root", StoredData.PASSWORD);
     }
 
-    /** The responses of the routes that the release has. */
     private static JsonObject pages(AgentMonitor voter) throws Exception {
         Await.until(
                 "the instance is listed", () -> voter.get(PAGES.get(0)).body().contains("passing"));
         JsonObject pages = new JsonObject();
         for (String path : PAGES) {
             var response = voter.get(path);
-            if (response.statusCode() != 404) {
-                assertEquals(200, response.statusCode(), response::body);
-                Object page = Json.decodeValue(response.body());
-                if (page instanceof JsonObject object) {
-                    object.remove("index"); // the revision at which the agent has read the list
-                }
-                pages.put(path, page);
+            assertEquals(200, response.statusCode(), response::body);
+            Object page = Json.decodeValue(response.body());
+            if (page instanceof JsonObject object) {
+                object.remove("index"); // the revision at which the agent has read the list
             }
+            pages.put(path, page);
         }
         return pages;
     }

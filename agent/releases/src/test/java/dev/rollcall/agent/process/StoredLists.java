@@ -16,7 +16,6 @@ import java.util.zip.CRC32C;
 
 /** The file {@code saved-lists} in the recorded data since 0.4.0: how a release writes it, and what an agent serves from it. */
 final class StoredLists {
-    static final String SINCE = "0.4.0";
     static final String FILE = "gateway/saved-lists";
 
     private static final Duration AGE = Duration.ofHours(1);

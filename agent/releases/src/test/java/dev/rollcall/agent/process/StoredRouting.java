@@ -26,8 +26,6 @@ import org.awaitility.Awaitility;
 
 /** The rules, links, copies and imports in the recorded data since 0.3.0: how a release writes them, and their effects. */
 final class StoredRouting {
-    static final String SINCE = "0.3.0";
-
     static final List<String> RECORDS = List.of(
             "rollcall/instances/shop/.rules",
             "rollcall/instances/.name",
@@ -68,6 +66,11 @@ final class StoredRouting {
     private static final String NEVER = "--expire-after=438000h";
 
     private StoredRouting() {}
+
+    /** Whether a recording with these expectations has them. */
+    static boolean isIn(JsonObject expected) {
+        return expected.getJsonObject("pages").containsKey(FAILOVER_PAGE);
+    }
 
     static void write(Release release, AgentProcess voter, OtherSite west, Path directory) throws Exception {
         JarCommands commands = new JarCommands(release.jar());
@@ -172,7 +175,8 @@ final class StoredRouting {
         }
     }
 
-    private static void awaitEndpoints(AgentProcess voter, String target, String expected) {
+    /** Waits for endpoints that are given as {@code PORT=WEIGHT}, in order and separated by spaces. */
+    static void awaitEndpoints(AgentProcess voter, String target, String expected) {
         Awaitility.await()
                 .pollDelay(Duration.ZERO)
                 .atMost(Duration.ofMinutes(1))

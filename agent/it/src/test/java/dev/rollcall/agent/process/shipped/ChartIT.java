@@ -147,10 +147,13 @@ class ChartIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"0.1.0, '{}'", "0.2.0, 'auth: {enabled: true, services: [a, b]}'", "0.3.0, '{}'"})
-    void upgradesTheChartOfARelease(String version, String values) throws Exception {
+    @CsvSource({"plain, '{}'", "users, 'auth: {enabled: true, services: [a, b]}'"})
+    void upgradesTheChartOfTheLastRelease(String kind, String values) throws Exception {
         assumeTrue(Files.exists(Shipped.ROOT.resolve(".git")), "the sources are not in Git: run this in a clone");
-        String commit = Shipped.file(".ci/releases").replaceFirst("(?s).*\n(\\w+) " + version + "\n.*", "$1");
+        String[] release =
+                Shipped.file(".ci/releases").replaceAll("#.*", "").strip().split(" ", -1);
+        String commit = release[0];
+        String version = release[1];
         Program.run(
                 0,
                 List.of(
@@ -160,19 +163,12 @@ class ChartIT {
                         "" + Shipped.ROOT,
                         commit,
                         "" + directory));
-        String name = "v" + version.replace('.', '-');
+        String name = "released-" + kind;
         String set = APPS + "statefulsets/" + name;
         kubernetes.install(name, directory.resolve("deploy/helm/rollcall"), yaml(values));
-        boolean auth = values.contains("auth");
 
         kubernetes.install(name, JsonObject.of(), "--reuse-values");
         assertEquals("rollcall:" + version, at(pod(kubernetes.get(set)), "/containers/0/image"));
-        if (auth) {
-            assertEquals(
-                    2,
-                    objects(pod(createJob(name)), "initContainers").size(),
-                    "that image grants one service at a time");
-        }
         JsonObject features =
                 yaml("{dns: {enabled: true}, backups: {enabled: true, existingClaim: b}, sync: {enabled: true}}")
                         .put(
