@@ -13,7 +13,9 @@ import org.apiguardian.api.API;
  * The services that the clients of this agent have looked up or followed in the last hour. Thread-safe.
  *
  * <p>Some clients, such as Traefik, watch the health of all services, and look theirs up only after a change. While such a health watch
- * lasts, a service that was looked up once stays in use.
+ * lasts, a service that was looked up once stays in use, and the table holds all services if they fit.
+ *
+ * <p>These clients take a list of all services for complete. After a request for one, the saved lists have all services that fit.
  */
 @API(status = API.Status.INTERNAL)
 public final class ClientUses {
@@ -28,6 +30,7 @@ public final class ClientUses {
 
     private final LongSupplier clockMs;
     private volatile long watchedUntilMs = Long.MIN_VALUE;
+    private volatile long catalogUntilMs = Long.MIN_VALUE;
 
     ClientUses(LongSupplier clockMs) {
         this.clockMs = clockMs;
@@ -36,15 +39,36 @@ public final class ClientUses {
 
     /** Notes a request of a health watch. */
     public void noteHealthWatch() {
+        boolean first = !hasHealthWatch();
         watchedUntilMs = clockMs.getAsLong() + HEALTH_WATCH_MS;
+        if (first) {
+            onNew.forEach(Runnable::run);
+        }
+    }
+
+    boolean hasHealthWatch() {
+        return clockMs.getAsLong() < watchedUntilMs;
+    }
+
+    /** Notes a request for a list of all services. */
+    public void noteCatalog() {
+        boolean first = !hasCatalog();
+        catalogUntilMs = clockMs.getAsLong() + KEPT_MS;
+        if (first) {
+            onNew.forEach(Runnable::run);
+        }
+    }
+
+    boolean hasCatalog() {
+        return clockMs.getAsLong() < catalogUntilMs;
     }
 
     /** Returns the services that a health watch keeps in use; none without one. */
     Set<String> watched() {
-        return clockMs.getAsLong() < watchedUntilMs ? uses.names() : Set.of();
+        return hasHealthWatch() ? uses.names() : Set.of();
     }
 
-    /** Adds a listener of a service's first use. It runs on the thread of the lookup. */
+    /** Adds a listener of the first use of a service, of a health watch or of the catalog. It runs on the thread of the lookup. */
     public void onNew(Runnable listener) {
         onNew.add(listener);
     }

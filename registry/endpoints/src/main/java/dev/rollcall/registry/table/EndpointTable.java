@@ -201,6 +201,7 @@ public final class EndpointTable implements Lookup {
      */
     public EndpointTable onDemand(OnDemand options) {
         scope = new TableScope(new Following(loop, store, lists, readers), options);
+        uses.onNew(() -> loop.run(scope::reviewHealthWatch));
         return this;
     }
 
@@ -639,13 +640,6 @@ public final class EndpointTable implements Lookup {
         loop.run(review::close);
     }
 
-    /** Whether there is a health watch, and this table has all services that it keeps in {@link #uses}. Thread-safe. */
-    @API(status = API.Status.INTERNAL)
-    public boolean holdsWatched() {
-        Set<String> watched = uses.watched();
-        return !watched.isEmpty() && watched.stream().allMatch(this::holds);
-    }
-
     boolean hasProbes() {
         return protection.isEnabled();
     }
@@ -697,6 +691,11 @@ public final class EndpointTable implements Lookup {
         @Override
         public Set<String> watched() {
             return uses.watched();
+        }
+
+        @Override
+        public boolean hasHealthWatch() {
+            return uses.hasHealthWatch();
         }
 
         @Override

@@ -26,7 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the file of {@link SavedLists} equal to the stored records of the services in use. Confined to the table's loop.
+ * Keeps the file of {@link SavedLists} equal to the stored records of the services in use, or of all; see {@link ClientUses}.
+ * Confined to the table's loop.
  *
  * <p>A change is written at once, and followed by a pause that grows with the file. Unchanged lists are written again
  * only for their time: when an outage begins, when the agent stops, and rarely at rest. So the age after a crash can be
@@ -283,7 +284,12 @@ final class ListSaver {
         Map<String, EndpointTable> tables = tables();
         Map<String, List<SavedListsFile.Stored>> byService = new HashMap<>();
         TableSnapshot local = table.snapshot();
-        for (String name : names()) {
+        Set<String> used = names();
+        Set<String> saved = new HashSet<>(used);
+        if (table.uses().hasCatalog() && local.holdsAll()) {
+            local.services().forEach(view -> saved.add(view.name()));
+        }
+        for (String name : saved) {
             tables.forEach((site, ofSite) -> {
                 TableSnapshot snapshot = ofSite.snapshot();
                 if (snapshot.holds(name) && !snapshot.isIncomplete(name) && !hasOnlySuspects(local.view(name))) {
@@ -298,7 +304,7 @@ final class ListSaver {
         boolean all = local.holdsAll()
                 && !local.isIncomplete()
                 && local.views().stream().allMatch(view -> !view.exists() || byService.containsKey(view.name()));
-        return new SavedListsFile.Lists(table.directory(), byService, all);
+        return new SavedListsFile.Lists(table.directory(), byService, used, all);
     }
 
     /** Suspects are not saved, and an empty list in their place would make gateways drop them. */

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * When a table holds only the services that are used.
  *
  * @param allowed whether the table may do so now; a voter has to hold all services
- * @param always whether it does so also if all services fit
+ * @param always whether it does so also if all services fit, unless a client watches the health of all
  * @param pinned services that it holds whether they are used or not
  * @param savedNames file in which the names of the held services outlast a restart; null for none
  */

@@ -176,19 +176,28 @@ class OnDemandTableTest {
     }
 
     @Test
-    void keepsTheServicesOfAHealthWatchAndKnowsWhenOneIsMissing() {
+    void keepsTheServicesOfAHealthWatch() {
         fill(0, MANY);
         start();
         ids("s1");
-        assertFalse(table.holdsWatched());
         table.uses().noteHealthWatch();
         clock.advance(ofMinutes(10));
         assertEquals(List.of("s1"), held());
-        assertTrue(table.holdsWatched());
+    }
+
+    @Test
+    void holdsAllServicesThatFitWhileAHealthWatchLasts() {
+        fill(0, 3);
+        start(true, Set.of());
+        ids("s1");
 
         table.uses().noteHealthWatch();
-        IntStream.range(2, MANY).forEach(i -> ids("s" + i));
-        assertFalse(table.holdsWatched());
+        clock.runTasks();
+        assertTrue(table.snapshot().holdsAll());
+
+        clock.advance(ofMinutes(12));
+        assertFalse(table.snapshot().holdsAll());
+        assertEquals(INSTANCES, ids("s2").size());
     }
 
     @Test

@@ -55,7 +55,7 @@ record CatalogRoutes(
 
     /** @param nodes null for another site */
     static CatalogRoutes of(TableQueries queries, @Nullable NodeList nodes, AgentInfo agent, CheckDefinitions checks) {
-        CatalogViews views = new CatalogViews(queries.catalog(), queries.catalog()::all, nodes, agent);
+        CatalogViews views = new CatalogViews(queries.catalog(), nodes, agent);
         NodeRoutes byNode = new NodeRoutes(queries.catalog(), views, queries, checks);
         return new CatalogRoutes(queries, byNode, nodes, agent, new ServiceTags());
     }
@@ -67,15 +67,6 @@ record CatalogRoutes(
     /** Returns the same routes for another site, or for all. */
     CatalogRoutes at(String site, Catalog ofSite) {
         return of(queries.of(site, ofSite), null, agent, byNode.definitions());
-    }
-
-    /** Returns the same routes for a part of the services, with indexes of their own. */
-    CatalogRoutes over(Function<ApiRequest, Future<Selection>> services) {
-        Catalog catalog = queries.catalog();
-        TableQueries own = queries.of("", catalog);
-        CatalogViews views = new CatalogViews(catalog, services, null, agent);
-        return new CatalogRoutes(
-                own, new NodeRoutes(catalog, views, own, byNode.definitions()), null, agent, serviceTags);
     }
 
     static boolean isOfServers(RoutingContext context) {

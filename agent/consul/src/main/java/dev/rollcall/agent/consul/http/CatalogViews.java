@@ -14,7 +14,6 @@ import io.vertx.ext.web.RoutingContext;
 import java.lang.ref.WeakReference;
 import java.util.Collections;
 import java.util.List;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +24,6 @@ final class CatalogViews {
     private static final Nodes NO_NODES = new Nodes(Collections.emptySortedMap(), List.of(), 0, 0, false);
 
     private final Catalog catalog;
-    private final Function<ApiRequest, Future<Selection>> services;
     /** Null for another site, of which only the nodes with instances are known. */
     private final @Nullable NodeList nodes;
 
@@ -38,13 +36,8 @@ final class CatalogViews {
     private long seenChanges;
     private long index;
 
-    CatalogViews(
-            Catalog catalog,
-            Function<ApiRequest, Future<Selection>> services,
-            @Nullable NodeList nodes,
-            AgentInfo agent) {
+    CatalogViews(Catalog catalog, @Nullable NodeList nodes, AgentInfo agent) {
         this.catalog = catalog;
-        this.services = services;
         this.nodes = nodes;
         this.agent = agent;
     }
@@ -65,8 +58,7 @@ final class CatalogViews {
         return ReadScope.of(ApiRequest.of(context))
                 .allows(Nodes.SERVICE)
                 .compose(allowed -> (nodes == null ? Future.succeededFuture(NO_NODES) : nodes.read())
-                        .compose(
-                                hosts -> services.apply(ApiRequest.of(context)).map(all -> view(all, hosts, allowed))));
+                        .compose(hosts -> catalog.all(ApiRequest.of(context)).map(all -> view(all, hosts, allowed))));
     }
 
     @SuppressWarnings("ReferenceEquality") // encoded lists are shared by identity

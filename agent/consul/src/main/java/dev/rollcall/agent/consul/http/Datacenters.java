@@ -2,13 +2,13 @@ package dev.rollcall.agent.consul.http;
 
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.api.http.request.Forwarding;
+import dev.rollcall.agent.consul.http.common.BlockingParameters;
 import dev.rollcall.agent.consul.http.common.CommonParameters;
-import dev.rollcall.agent.consul.http.query.HealthWatches;
 import dev.rollcall.agent.consul.http.query.TableQueries;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.table.ClientUses;
 import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.Lookup;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.ext.web.RoutingContext;
@@ -19,24 +19,18 @@ import java.util.function.Consumer;
 
 /** Passes a query to the routes of the site that its parameter {@code dc} names. Thread-safe. */
 final class Datacenters {
+    private static final long CHECK_MS = 500;
+
     private final CatalogRoutes local;
-    private final Lookup table;
-    private final HealthWatches watches;
-    private final CatalogRoutes held;
+    private final EndpointTable table;
     private final Map<String, CatalogRoutes> others = new ConcurrentHashMap<>();
 
     Datacenters(CatalogRoutes local, EndpointTable table) {
         this.local = local;
         this.table = table;
-        this.watches = new HealthWatches(table, local.queries().catalog());
-        this.held = overHeld(local);
         table.sites()
                 .onChange(() ->
                         others.keySet().removeIf(site -> !table.directory().knows(site)));
-    }
-
-    private static CatalogRoutes overHeld(CatalogRoutes routes) {
-        return routes.over(request -> HealthWatches.held(routes.queries().catalog(), request));
     }
 
     /** Returns the handler of a query over all services; see {@link Catalog#orVoter}. */
@@ -47,16 +41,37 @@ final class Datacenters {
         });
     }
 
-    /** Like {@link #ofAll}, for the routes that {@link HealthWatches} need. */
+    /**
+     * Like {@link #ofAll}, for the lists of services and of checks, from which gateways such as Traefik take their routes. These
+     * lists are complete or fail, so the agent prepares to have all services in an outage; see {@link ClientUses}.
+     */
     Handler<RoutingContext> ofWatched(BiConsumer<CatalogRoutes, RoutingContext> handler) {
         return context -> route(context, true, routes -> {
-            Runnable query = () -> handler.accept(routes, context);
             if (routes.equals(local)) {
-                watches.route(context, query, () -> handler.accept(held, context));
-            } else if (routes.queries().catalog().hasOnlySaved()) {
-                HealthWatches.runBriefly(context, () -> handler.accept(overHeld(routes), context));
+                table.uses().noteCatalog();
+                if ("any".equals(context.pathParam("state"))
+                        && BlockingParameters.parse(context).isBlocking()) {
+                    table.uses().noteHealthWatch();
+                }
+            }
+            Catalog catalog = routes.queries().catalog();
+            catalog.orVoter(
+                    ApiRequest.of(context),
+                    withdraw -> withdrawWhenLocal(context, withdraw),
+                    () -> handler.accept(routes, context));
+        });
+    }
+
+    /** Takes a query back from the voter when this agent has all services. No voter knows the results of its probes. */
+    private void withdrawWhenLocal(RoutingContext context, Runnable withdraw) {
+        context.vertx().setTimer(CHECK_MS, timer -> {
+            if (context.response().headWritten() || context.response().closed()) {
+                return;
+            }
+            if (local.queries().catalog().isLocal()) {
+                withdraw.run();
             } else {
-                query.run();
+                withdrawWhenLocal(context, withdraw);
             }
         });
     }

@@ -55,11 +55,9 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
         });
     }
 
-    /** Returns all nodes; none before the first list of services. */
+    /** Returns all nodes. */
     Future<Collection<Node>> allNodes(RoutingContext context) {
-        return views.read(context)
-                .transform(
-                        view -> view.succeeded() ? nodes(context, view.result()) : Future.succeededFuture(List.of()));
+        return views.read(context).compose(view -> nodes(context, view));
     }
 
     private Future<Collection<Node>> nodes(RoutingContext context, CatalogView view) {

@@ -34,7 +34,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -49,7 +48,6 @@ class SavedListsIT {
     private static final String ADDRESS = "127.0.0.7";
     private static final String ORDERS = "GET /v1/services/orders";
     private static final String INCOMPLETE = "X-Rollcall-Incomplete";
-    private static final String INDEX = "X-Consul-Index";
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -106,18 +104,21 @@ class SavedListsIT {
             voter.kill();
             restart(client);
             callers.awaitStatus(200, Who.LOCAL, port, ORDERS);
-            for (String path : List.of(
-                    "catalog/services",
-                    "catalog/services?stale&dc=dc1&filter=ServicePort==80",
-                    "health/state/any",
-                    "services",
-                    "instances?filter=port==80")) {
-                assertIncomplete(path, "orders");
-            }
+            assertIncomplete("services", "orders");
+            assertIncomplete("instances?filter=port==80", "orders");
             // These clients keep their list after an error, and would take a shorter one for complete.
-            assertEquals(503, status(Who.LOCAL, "GET /v1/prometheus/targets"));
-            assertEquals(503, status(Who.LOCAL, "GET /v1/catalog/nodes"));
-            assertEquals(500, status(Who.LOCAL, "GET /v1/catalog/services?consistent"));
+            for (String path : List.of(
+                    "/v1/catalog/services",
+                    "/v1/catalog/services?stale&dc=dc1&filter=ServicePort==80",
+                    "/v1/catalog/nodes",
+                    "/v1/catalog/node/client",
+                    "/v1/health/state/any",
+                    "/v1/health/state/any?index=1",
+                    "/v1/health/state/passing",
+                    "/v1/prometheus/targets",
+                    "/eureka/apps")) {
+                assertEquals(503, status(Who.LOCAL, "GET " + path), path);
+            }
 
             Path created = directory.resolve("created");
             Path kept = Files.writeString(directory.resolve("kept"), "earlier");
@@ -145,9 +146,8 @@ class SavedListsIT {
                 CompletableFuture<Void> stream =
                         CompletableFuture.runAsync(() -> events.body().forEach(lines::add));
                 Await.until("the stream has a list", () -> lines.toString().contains("orders"));
-                HttpResponse<String> saved = assertIncomplete("catalog/services", "orders");
                 voter.start();
-                awaitCompleteCatalog(saved);
+                awaitCompleteCatalog("");
                 Await.until("the stream of the incomplete list ends", stream::isDone);
                 assertTrue(
                         lines.stream()
@@ -185,34 +185,45 @@ class SavedListsIT {
             restart(client);
             callers.awaitStatus(200, Who.LOCAL, port, "GET /v1/health/service/orders?dc=west");
             assertIncomplete("services?site=west", "orders");
-            HttpResponse<String> saved = assertIncomplete("catalog/services?dc=west", "orders");
+            assertEquals(503, status(Who.LOCAL, "GET /v1/catalog/services?dc=west"));
             voter.start();
-            awaitCompleteCatalog(saved);
+            awaitCompleteCatalog("?dc=west");
         }
     }
 
-    private HttpResponse<String> assertIncomplete(String path, String service) {
+    private void assertIncomplete(String path, String service) {
         HttpResponse<String> response = callers.send(Who.LOCAL, port, "GET /v1/" + path);
         assertEquals(200, response.statusCode(), path + ": " + response.body());
         assertTrue(response.headers().firstValue(INCOMPLETE).isPresent(), path);
-        assertTrue(path.startsWith("health") || response.body().contains(service), response::body);
-        return response;
+        assertTrue(response.body().contains(service), response::body);
     }
 
-    /** Continues with blocking queries, each of which would outlast the test. A client ignores a response with the same index. */
-    private void awaitCompleteCatalog(HttpResponse<String> first) {
-        String query = first.uri().getQuery() == null ? "" : first.uri().getQuery() + "&";
-        AtomicReference<HttpResponse<String>> known = new AtomicReference<>(first);
-        Await.until("a blocking query has the complete list", () -> {
-            String index = known.get().headers().firstValue(INDEX).orElseThrow();
-            HttpResponse<String> next =
-                    callers.send(Who.LOCAL, port, "GET /v1/catalog/services?" + query + "wait=10m&index=" + index);
-            if (!next.headers().firstValue(INDEX).orElse(index).equals(index)) {
-                known.set(next);
-            }
-            return known.get().headers().firstValue(INCOMPLETE).isEmpty();
-        });
-        assertTrue(known.get().body().contains("billing"), known.get()::body);
+    private void awaitCompleteCatalog(String query) {
+        callers.awaitStatus(200, Who.LOCAL, port, "GET /v1/catalog/services" + query);
+        String body = callers.send(Who.LOCAL, port, "GET /v1/catalog/services" + query)
+                .body();
+        assertTrue(body.contains("billing"), body);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--hold-used-only=false,catalog/services", "--hold-used-only,health/state/any?index=1"})
+    void aClientThatListsAllServicesGetsAllAfterARestart(String mode, String request) throws Exception {
+        try (AgentProcess voter = AgentProcess.singleVoter("voter", directory);
+                AgentProcess client = client(voter.clientPort()).withArguments(mode)) {
+            voter.start();
+            fill(voter.clientPort());
+            useOrders(client);
+            callers.awaitStatus(200, Who.LOCAL, port, "GET /v1/catalog/services");
+            callers.awaitStatus(200, Who.LOCAL, port, "GET /v1/" + request);
+            Await.until("all lists are saved", () -> RunningCommand.read(file()).contains("billing/i1"));
+            voter.kill();
+            restart(client);
+
+            awaitCompleteCatalog("");
+            String checks =
+                    callers.send(Who.LOCAL, port, "GET /v1/health/state/any").body();
+            assertTrue(checks.contains("orders") && checks.contains("billing"), checks);
+        }
     }
 
     @Test

@@ -129,7 +129,7 @@ class TraefikIT {
         }
     }
 
-    /** Traefik never looks up the service without its tag, so the agent does not save that. */
+    /** Traefik never looks up the service without its tag, but the catalog is complete only with it. */
     @ParameterizedTest
     @ValueSource(strings = {"--hold-used-only=false", "--hold-used-only"})
     void restartsWithItsAgentWithoutVoters(String mode, @TempDir Path directory) throws Exception {
@@ -146,9 +146,9 @@ class TraefikIT {
             try (Program traefik = traefik(directory, address)) {
                 awaitResponses("one");
                 Await.until(
-                        "the list is saved",
+                        "all lists are saved",
                         () -> RunningCommand.read(directory.resolve("client/saved-lists"))
-                                .contains("web/one"));
+                                .contains("db/db"));
                 traefik.signal("TERM");
             }
             voter.kill();
@@ -156,6 +156,7 @@ class TraefikIT {
             client.start();
             try (Program traefik = traefik(directory, address)) {
                 awaitResponses("one");
+                assertTrue(agent.get("/v1/catalog/services").body().contains("\"db\""));
 
                 voter.start();
                 register(voter, "shop", serve("shop"), "shop", TAG);

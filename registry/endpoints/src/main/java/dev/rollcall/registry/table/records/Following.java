@@ -17,6 +17,9 @@ public record Following(EventLoopExecutor loop, KeyValue store, StoredLists list
         /** Returns the services that stay in use without lookups, because a client watches the health of all. */
         Set<String> watched();
 
+        /** Whether a client watches the health of all services. */
+        boolean hasHealthWatch();
+
         boolean hasSubscribers(String service);
 
         /** Whether a lookup of a service has any instances. */

@@ -29,6 +29,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -93,9 +94,11 @@ public record SavedListsFile(Path path, int maxBytes) {
     /**
      * What is written.
      *
+     * @param used the services that clients have looked up; the others give way first
      * @param allServices whether this site has no other service
      */
-    public record Lists(SiteDirectory directory, Map<String, List<Stored>> byService, boolean allServices) {}
+    public record Lists(
+            SiteDirectory directory, Map<String, List<Stored>> byService, Set<String> used, boolean allServices) {}
 
     /** @param omitted the services that did not fit */
     public record Written(int bytes, List<String> omitted) {}
@@ -118,9 +121,11 @@ public record SavedListsFile(Path path, int maxBytes) {
             out.write(head);
             int bytes = head.length + all.length + CHECKSUM_BYTES;
             List<String> omitted = new ArrayList<>();
-            for (Map.Entry<String, List<Stored>> service : lists.byService().entrySet().stream()
-                    .sorted(Comparator.comparingLong(entry -> rank(entry.getValue())))
-                    .toList()) {
+            Comparator<Map.Entry<String, List<Stored>>> order =
+                    Comparator.comparing(entry -> !lists.used().contains(entry.getKey()));
+            order = order.thenComparingLong(entry -> rank(entry.getValue()));
+            for (Map.Entry<String, List<Stored>> service :
+                    lists.byService().entrySet().stream().sorted(order).toList()) {
                 // Encoding twice keeps no more than one record in memory.
                 long size = lines(service.getKey(), service.getValue())
                         .mapToLong(line -> line.get().length)

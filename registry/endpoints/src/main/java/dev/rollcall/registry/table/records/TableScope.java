@@ -73,6 +73,7 @@ public final class TableScope {
     private long nextListMs;
     private long listIntervalMs = MIN_COUNT_INTERVAL_MS;
     private boolean allChanged;
+    private boolean hadHealthWatch;
     private boolean closed;
 
     private volatile Set<String> inSavedLists = Set.of();
@@ -236,6 +237,7 @@ public final class TableScope {
         }
         loop.after(REVIEW_MS, this::review);
         readers.watched().forEach(uses::touch);
+        reviewHealthWatch();
         Part current = part;
         if (current == null) {
             uses.advance(loop.monotonicMs());
@@ -251,16 +253,39 @@ public final class TableScope {
         if (readers.hasSubscribers(Following.Readers.ANY)) {
             subscribed(Following.Readers.ANY);
         }
-        if (options != null && !options.always() && loop.monotonicMs() >= nextCountMs) {
-            count().onSuccess(counted -> {
-                boolean due = loop.monotonicMs() >= nextListMs || counted < tooManyKeys - tooManyKeys / 8;
-                // The held services are not followed while all are listed.
-                boolean calm = current.lookups().isIdle() && age.freshness(loop.nanoTime()) == Freshness.CURRENT;
-                if (current.equals(part) && mayFit() && due && calm) {
-                    followAll();
-                }
-            });
+        if (wantsAll() && loop.monotonicMs() >= nextCountMs) {
+            followAllIfItFits(current);
         }
+    }
+
+    /** A health watch uses all services. A voter would send it all checks after each change, which costs more than the changes. */
+    private boolean wantsAll() {
+        return options == null || !options.always() || readers.hasHealthWatch();
+    }
+
+    /** Follows the beginning or the end of a health watch, in a table that otherwise holds only the services that are used. */
+    public void reviewHealthWatch() {
+        if (closed || options == null || !options.always() || !isOnDemand()) {
+            return;
+        }
+        boolean begins = readers.hasHealthWatch() && !hadHealthWatch;
+        hadHealthWatch = readers.hasHealthWatch();
+        if (begins && part != null) {
+            followAllIfItFits(part);
+        } else if (!hadHealthWatch && all != null && freshness() == Freshness.CURRENT) {
+            followUsed();
+        }
+    }
+
+    private void followAllIfItFits(Part current) {
+        count().onSuccess(counted -> {
+            boolean due = loop.monotonicMs() >= nextListMs || counted < tooManyKeys - tooManyKeys / 8;
+            // The held services are not followed while all are listed.
+            boolean calm = current.lookups().isIdle() && age.freshness(loop.nanoTime()) == Freshness.CURRENT;
+            if (current.equals(part) && mayFit() && due && calm) {
+                followAll();
+            }
+        });
     }
 
     private void followAll() {

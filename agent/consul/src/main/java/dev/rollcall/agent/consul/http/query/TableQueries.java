@@ -251,7 +251,7 @@ public record TableQueries(
                     receiver.accept(value);
                     return true;
                 })
-                .onFailure(cause -> HealthWatches.failOrFallBack(context, cause));
+                .onFailure(context::fail);
     }
 
     private void setHeaders(RoutingContext context, long index) {
