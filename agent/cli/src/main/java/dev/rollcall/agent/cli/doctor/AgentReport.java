@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * @param version the {@linkplain Builds build} of Rollcall, or the version of etcd after {@link #ETCD}; empty if it is neither
  * @param metrics empty if the agent does not serve them at this port
  * @param clock null if unknown
- * @param warnings what it has ignored in requests
  * @param xds that field of {@code /v1/agent}; null if the agent has had no xDS client
  */
 record AgentReport(
@@ -26,7 +25,6 @@ record AgentReport(
         MetricSamples metrics,
         @Nullable ClockOffset clock,
         List<CheckOutcome.Finding> refusals,
-        List<JsonReader> warnings,
         @Nullable JsonReader xds) {
 
     static final String ETCD = "etcd ";
@@ -65,8 +63,7 @@ record AgentReport(
     }
 
     static AgentReport unreachable(Cause cause, String reason) {
-        return new AgentReport(
-                new Failure(cause, reason), null, "", MetricSamples.NONE, null, List.of(), List.of(), null);
+        return new AgentReport(new Failure(cause, reason), null, "", MetricSamples.NONE, null, List.of(), null);
     }
 
     /** The URL of an agent, as members advertise it. */

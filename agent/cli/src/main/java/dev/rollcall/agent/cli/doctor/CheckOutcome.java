@@ -13,7 +13,6 @@ import java.util.Set;
  * @param advisory whether the findings are only warnings, although others of this check are problems
  */
 public record CheckOutcome(String name, String summary, boolean skipped, List<Finding> findings, boolean advisory) {
-    static final String REQUESTS = "requests";
     static final String SITES = "sites";
 
     static final String RULES = "rules";
@@ -33,8 +32,7 @@ public record CheckOutcome(String name, String summary, boolean skipped, List<Fi
 
     /** Whether the findings of this check are problems, and not only warnings. */
     public boolean isDecisive() {
-        return !advisory
-                && !Set.of(REQUESTS, SITES, RULES, STALLS, ELECTIONS, FLAPPING).contains(name);
+        return !advisory && !Set.of(SITES, RULES, STALLS, ELECTIONS, FLAPPING).contains(name);
     }
 
     /** Whether there is a problem that can pass by itself within seconds, such as an election. */

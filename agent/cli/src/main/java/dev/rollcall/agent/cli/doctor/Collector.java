@@ -287,7 +287,7 @@ final class Collector {
             AgentReport.Unready why = unready == null && leader ? withoutServices(endpoint, samples) : unready;
             String version = Builds.name(api.get(endpoint, "/version"), samples);
             JsonReader xds = agent.has("xds") ? agent.child("xds") : null;
-            return new AgentReport(null, why, version, samples, clock, refusals(self), agent.children("warnings"), xds);
+            return new AgentReport(null, why, version, samples, clock, refusals(self), xds);
         } catch (InvalidServiceException otherProgram) {
             return identify(api, endpoint);
         } catch (IOException e) {
@@ -299,7 +299,7 @@ final class Collector {
     static AgentReport identify(AgentApi api, Endpoint endpoint) {
         try {
             String version = Builds.name(api.get(endpoint, "/version"), MetricSamples.NONE);
-            return new AgentReport(null, null, version, MetricSamples.NONE, null, List.of(), List.of(), null);
+            return new AgentReport(null, null, version, MetricSamples.NONE, null, List.of(), null);
         } catch (IOException e) {
             return unreachable(endpoint, e);
         }

@@ -68,7 +68,6 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
         SiteChecks.warnings(report).ifPresent(all::add);
         RuleChecks.warnings(report).ifPresent(all::add);
         XdsChecks.xds(report).ifPresent(all::add);
-        ServiceChecks.requests(report).ifPresent(all::add);
         return all;
     }
 

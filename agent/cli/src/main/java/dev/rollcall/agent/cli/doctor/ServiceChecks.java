@@ -111,19 +111,6 @@ final class ServiceChecks {
                 : "";
     }
 
-    /** Returns nothing unless an agent has ignored a part of a request. */
-    static Optional<CheckOutcome> requests(ClusterReport report) {
-        List<Finding> findings = new ArrayList<>();
-        report.agents()
-                .forEach((name, agent) -> agent.warnings()
-                        .forEach(each -> findings.add(new Finding(
-                                name + " ignored a part of a request: " + each.text("warning"),
-                                "correct the Consul client at " + each.text("client") + ", which last sent it at "
-                                        + each.text("time")))));
-        CheckOutcome outcome = CheckOutcome.of(CheckOutcome.REQUESTS, "", findings);
-        return findings.isEmpty() ? Optional.empty() : Optional.of(outcome);
-    }
-
     /** An instance whose check has a wrong address or path is also starting at first. */
     private static String starting(ClusterReport report) {
         long instances = report.services().stream()

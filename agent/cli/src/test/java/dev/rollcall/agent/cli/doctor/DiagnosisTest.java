@@ -151,7 +151,6 @@ class DiagnosisTest {
                                     MetricSamples.parse(page.toString()),
                                     clocks.get(i),
                                     List.of(),
-                                    List.of(),
                                     null)
                             : AgentReport.unreachable(AgentReport.Cause.OTHER, failure));
         }
@@ -180,7 +179,7 @@ class DiagnosisTest {
     void agentWithoutListOfMembersIsProblem(String version, String problem) {
         members.clear();
         Endpoint given = new Endpoint("10.0.0.1", 2379);
-        AgentReport report = new AgentReport(null, null, version, MetricSamples.NONE, null, List.of(), List.of(), null);
+        AgentReport report = new AgentReport(null, null, version, MetricSamples.NONE, null, List.of(), null);
         List<CheckOutcome> checks = Diagnosis.checks(new ClusterReport(
                 NOW,
                 List.of(given),
@@ -214,7 +213,6 @@ class DiagnosisTest {
                 MetricSamples.NONE,
                 null,
                 List.of(),
-                List.of(),
                 new JsonReader(JsonObject.of("streams", 1, "rejections", 2, "lastRejection", last)));
         CheckOutcome check = XdsChecks.xds(new ClusterReport(
                         NOW,
@@ -235,7 +233,7 @@ class DiagnosisTest {
     @Test
     void listsMemberWithTwoAddressesOnce() {
         MetricSamples samples = MetricSamples.parse("etcd_server_id{server_id=\"a1\"} 1\n");
-        AgentReport report = new AgentReport(null, null, "", samples, null, List.of(), List.of(), null);
+        AgentReport report = new AgentReport(null, null, "", samples, null, List.of(), null);
         Endpoint given = new Endpoint("127.0.0.1", 2379);
         Endpoint dead = new Endpoint("10.0.0.2", 2379);
         Map<Endpoint, AgentReport> reports = new LinkedHashMap<>();
