@@ -128,12 +128,12 @@ def _sync(node: Node, terminal: Terminal) -> None:
     instance = terminal.run("rollcall instances orders").splitlines()[1].split()[0]
     for command in f"rollcall drain orders/{instance}", f"rollcall set orders/{instance} --weight 1":
         require("eu-1" in terminal.refusal(command), f"'{command}' does not name the cluster that decides")
-    terminal.run(f"rollcall register orders --address {MACHINE} --port 8080")
+    terminal.run(f"rollcall register orders --address {MACHINE} --port 8080 --check none")
     require("90%" in terminal.paste("rollcall split"), "the machine does not get the other requests")
 
     (terminal.directory / "index.html").write_text("machine")
     node.start("machine", "busybox", "httpd", "-f", "-p", f"{MACHINE}:5432", "-h", terminal.directory)
-    terminal.run(f"rollcall register db --address {MACHINE} --port 5432 --tag primary")
+    terminal.run(f"rollcall register db --address {MACHINE} --port 5432 --tag primary --check none")
     manifest = block("rollcall.dev/target")
     terminal.run("kubectl apply -f -", manifest.replace("primary.db", "no target"))
     node.until("an Event reports the annotation", lambda: "Warning" in terminal.run("kubectl describe service db"))

@@ -64,7 +64,7 @@ class Lane:
             self.start_instance(name)
             send(self.network.hosts["gateway" if name in self.local else "west"].address, 2379, "/v1/external", "POST", {
                 "service": at.target, "id": name, "address": self._hosts[name].address, "port": at.instance_port,
-                "ports": {"rpc": at.instance_port}, "tags": ["traefik.enable=true"]})
+                "ports": {"rpc": at.instance_port}, "tags": ["traefik.enable=true"], "checks": []})
         if self.standby:
             send("127.0.0.1", 2379, f"/v1/services/{at.target}/failover", "PUT", {"to": ["west"]})
             path = f"/v1/services/{at.target}?standby=true"

@@ -20,12 +20,10 @@ import picocli.CommandLine.Parameters;
             "Registers an external instance: one without an agent, such as a database.",
             "It stays until rollcall deregister. Registering its ID again replaces it."
         },
-        footer = {
-            "",
-            "Example: rollcall register db --address 10.0.0.9 --port 5432 \\",
-            "           --check tcp://10.0.0.9:5432"
-        })
+        footer = {"", "Example: rollcall register db --address 10.0.0.9 --port 5432"})
 final class RegisterCommand extends RemoteCommand implements Runnable {
+    private static final String NONE = "none";
+
     @Parameters(paramLabel = "SERVICE", description = "name of the service, or SERVICE/ID")
     private String service = "";
 
@@ -65,7 +63,7 @@ final class RegisterCommand extends RemoteCommand implements Runnable {
             paramLabel = "URL",
             description =
                     "health check: http://.., https://.., tcp://host:port, tls://host:port, grpc://.. or"
-                            + " grpcs://..; can be repeated. The default host is --address. Without a check, the instance is always passing")
+                            + " grpcs://..; can be repeated. The default host is --address. With none, the instance is always passing (default: TCP on the port)")
     private List<String> checks = new ArrayList<>();
 
     @Option(names = "--check-tag", paramLabel = "TAG=URL", description = "check that sets a tag; can be repeated")
@@ -80,8 +78,9 @@ final class RegisterCommand extends RemoteCommand implements Runnable {
     @Override
     public void run() {
         InstanceName name = InstanceName.parse(this, service, id);
-        if (checks.isEmpty() && tagChecks.isEmpty() && (interval != null || timeout != null)) {
-            throw usage("--check-interval and --check-timeout need a --check");
+        if (checks.contains(NONE)) {
+            refuseIf(checks.size() > 1 || !tagChecks.isEmpty(), "--check none excludes other checks: remove it");
+            refuseIf(interval != null || timeout != null, "--check-interval and --check-timeout need a check");
         }
         JsonObject request = parse("", () -> request(name));
         JsonReader added = agentHttp().send("POST", "/v1/external", request.encode(), "id", AgentHttp.OWNER_TIMEOUT);
@@ -103,7 +102,7 @@ final class RegisterCommand extends RemoteCommand implements Runnable {
                 .put("meta", meta.isEmpty() ? null : meta())
                 .put("weight", weight)
                 .put("warmUp", warmUp)
-                .put("checks", checks.isEmpty() && tagChecks.isEmpty() ? null : checks()));
+                .put("checks", checks()));
     }
 
     private JsonObject meta() {
@@ -119,7 +118,9 @@ final class RegisterCommand extends RemoteCommand implements Runnable {
 
     private JsonArray checks() {
         JsonArray all = new JsonArray();
-        checks.forEach(target -> all.add(check(target, null)));
+        // The default is spelled out, so that the options of checks apply to it.
+        List<String> targets = checks.isEmpty() ? List.of("tcp://:" + NamedPorts.defaultOfFlag(ports)) : checks;
+        targets.stream().filter(target -> !target.equals(NONE)).forEach(target -> all.add(check(target, null)));
         tagChecks.stream().map(CheckTags::ofFlag).forEach(one -> all.add(check(one.getValue(), one.getKey())));
         return all;
     }

@@ -69,7 +69,8 @@ class InstanceCommandsTest {
             value = {
                 "register db --address h --port 1 --meta v|is not KEY=VALUE",
                 "register db --address h --port 1 --meta v=1 --meta v=2|is given twice",
-                "register db --address h --port 1 --check-interval 1s|need a --check",
+                "register db --address h --port 1 --check none --check-interval 1s|need a check",
+                "register db --address h --port 1 --check none --check tcp://h:1|excludes other checks",
                 "deregister db/|is not the name of a service or the ID",
                 "deregister db ..|is not the name of a service or the ID",
                 "drain orders --id=|is not the name of a service or the ID",
@@ -120,6 +121,15 @@ class InstanceCommandsTest {
         assertTrue(text.matches("(?s).*\nweb +100% +1 +2 +2\n.*before 0.5.0.*upgrade c1\n"), text);
         assertEquals("web keeps no failing instances\n", run(0, "protect web --off"));
         assertEquals(List.of("PUT /v1/services/web/protect {'below':100}", "DELETE /v1/services/web/protect"), changes);
+    }
+
+    @Test
+    void registerChecksThePortUnlessToldOtherwise() {
+        responses.put("POST /v1/external", "{'service':'db','id':'db-1','status':'starting'}");
+        run(0, "register db --address h --port 1 --check-interval 1s");
+        run(0, "register db --address h --port 1 --check none");
+        String start = "POST /v1/external {'service':'db','address':'h','port':1,'checks':[";
+        assertEquals(List.of(start + "{'target':'tcp://:1','interval':'1s'}]}", start + "]}"), changes);
     }
 
     @Test

@@ -215,7 +215,7 @@ class StoredDataRecorder {
                 {"Node":"rds","Address":"127.0.0.2","NodeMeta":{"k":"v"},"Service":{"Service":"db","Port":5432,"Tags":["main"]},
                  "Checks":[{"CheckID":"host","Status":"passing"},{"CheckID":"db","ServiceID":"db","Status":"warning"}]}""");
         StoredData.send(voter.clientPort(), """
-                POST /v1/external {"service":"db","id":"db-2","address":"127.0.0.3","port":5432,"zone":"eu-2"}""");
+                POST /v1/external {"service":"db","id":"db-2","address":"127.0.0.3","port":5432,"zone":"eu-2","checks":[]}""");
         StoredData.send(voter.clientPort(), "POST /v1/services/db/instances/db-2/override {\"weight\":7}");
     }
 

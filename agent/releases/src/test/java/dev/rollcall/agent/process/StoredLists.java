@@ -44,7 +44,7 @@ final class StoredLists {
     static byte[] write(Release release, AgentProcess voter, Path directory) throws Exception {
         // A service has a standby only while it has endpoints at this site.
         StoredData.send(voter.clientPort(), """
-                POST /v1/external {"service":"mail","id":"local","address":"127.0.0.1","port":12}""");
+                POST /v1/external {"service":"mail","id":"local","address":"127.0.0.1","port":12,"checks":[]}""");
         int port = TestCluster.ports(1).get(0);
         Path file = directory.resolve(FILE);
         try (AgentProcess gateway = gateway(directory, voter.clientPort(), port)) {

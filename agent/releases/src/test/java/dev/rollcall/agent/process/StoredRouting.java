@@ -91,7 +91,7 @@ final class StoredRouting {
         register(voter, "shop", 2, "canary", ",'wanAddress':'127.0.0.9'");
         register(voter, "billing", 3, "primary", "");
         put(voter, "/v1/services/Own_Api/instances/Own_1", """
-                {"address":"127.0.0.1","ports":{"http":1,"grpc":2},"wan-address":"127.0.0.9","ttl":"1h",
+                {"address":"127.0.0.1","port":1,"ports":{"http":1,"grpc":2},"wan-address":"127.0.0.9","ttl":"1h",
                  "checks":[{"id":"alive","ttl":"87600h"},{"command":["true"],"tag":"primary"}]}""");
         put(voter, "/v1/services/Own_Api/instances/Own_1/checks/alive", "");
         for (String line : List.of(
@@ -194,7 +194,7 @@ final class StoredRouting {
 
     private static void register(AgentProcess voter, String service, int port, String tag, String more)
             throws Exception {
-        String body = "{'service':'%s','id':'i%d','address':'127.0.0.1','port':%d,'tags':['%s']%s}"
+        String body = "{'service':'%s','id':'i%d','address':'127.0.0.1','port':%d,'tags':['%s'],'checks':[]%s}"
                 .formatted(service, port, port, tag, more);
         StoredData.send(voter.clientPort(), "POST /v1/external " + body.replace('\'', '"'));
     }

@@ -101,7 +101,7 @@ public final class Footprint {
     private static long unshared(ServiceAttributes attributes) {
         return of(attributes.ports().keySet(), Map.of())
                 + of(attributes.checkTags(), Map.of())
-                + of(attributes.wanAddress())
+                + of(attributes.wanAddress(), attributes.seenAs())
                 + (attributes.warmUp().isSet() ? ENTRY_BYTES : 0);
     }
 

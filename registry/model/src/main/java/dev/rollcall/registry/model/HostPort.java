@@ -53,15 +53,15 @@ public record HostPort(String host, int port) {
     public static Optional<String> problemOf(String host) {
         InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
         if (host.contains(":") && !NetUtil.isValidIpV6Address(host)) {
-            return Optional.of("gets no traffic: correct its invalid IPv6 address " + host);
+            return Optional.of("has the invalid IPv6 address " + host + ": correct it");
         }
         if (literal != null && literal.isAnyLocalAddress()) {
-            return Optional.of("is registered at the wildcard address " + host
+            return Optional.of("has the wildcard address " + host
                     + ", at which clients reach only their own host: set the address of the service's host");
         }
         boolean malformed = literal == null && (host.contains("..") || host.matches("[0-9.]+"));
         return malformed || host.contains("%")
-                ? Optional.of("is registered at " + host + ", which other hosts cannot resolve: correct the address")
+                ? Optional.of("has the address " + host + ", which other hosts cannot resolve: correct the address")
                 : Optional.empty();
     }
 

@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -190,6 +192,19 @@ public record ServiceDefinition(
     /** Returns an estimate of the memory that an agent needs to register and check the service. Reads all its texts. */
     public long heapBytes() {
         return Footprint.of(this);
+    }
+
+    /**
+     * Returns this definition, for a new registration. A stored one is not tested, so that it still opens.
+     *
+     * @throws InvalidServiceException if clients cannot use its address
+     */
+    @API(status = API.Status.INTERNAL)
+    public ServiceDefinition requireUsableAddress() {
+        Optional.ofNullable(address)
+                .flatMap(HostPort::problemOf)
+                .ifPresent(problem -> check(false, name + " " + problem));
+        return this;
     }
 
     /** Returns the definition with another address. */

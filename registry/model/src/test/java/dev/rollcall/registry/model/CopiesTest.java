@@ -111,9 +111,9 @@ class CopiesTest {
     @Test
     void everyTextIsCountedSharedAndShown() throws ReflectiveOperationException {
         for (RecordComponent field : ServiceAttributes.class.getRecordComponents()) {
-            // The table has one text for each site, and instances share no WAN address.
+            // The table has one text for each site, and instances share no addresses.
             if (sample(field) instanceof String text
-                    && !List.of("site", "wanAddress").contains(field.getName())) {
+                    && !List.of("site", "wanAddress", "seenAs").contains(field.getName())) {
                 assertTrue(ATTRIBUTES.texts().contains(text), field + " is not counted");
                 assertEquals("", field.getAccessor().invoke(ATTRIBUTES.mapTexts(any -> "")), field + " is not shared");
                 assertEquals(

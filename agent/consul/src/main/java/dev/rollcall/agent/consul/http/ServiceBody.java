@@ -96,7 +96,8 @@ public final class ServiceBody {
                         .withWeights(weights)
                         .withPorts(NamedPorts.usable(attributes.getValue(Attributes.PORTS)))
                         .withConsulExtension(attributes.isEmpty() ? "" : attributes.encode()))
-                .build();
+                .build()
+                .requireUsableAddress();
     }
 
     /** Returns the default id of a check of a service, counted from 1. */

@@ -4,7 +4,6 @@ import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.Values;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.common.text.TextFile;
-import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import io.vertx.core.json.JsonObject;
@@ -13,11 +12,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Parses an entry of the services file, which is also the body of a registration. Errors name line and column. */
-public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
+public record ServiceConfig(boolean mayReadFiles) {
     private static final List<String> SERVICE_KEYS = List.of(
             "name",
             "service",
@@ -34,38 +32,27 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
             "ttl",
             "checks");
 
-    public static ServiceDefinition ofFile(YamlNode entry, Consumer<String> warnings) throws ConfigException {
+    public static ServiceDefinition ofFile(YamlNode entry) throws ConfigException {
         YamlNode.Mapping mapping = entry.asMapping("a service").known(SERVICE_KEYS);
-        ServiceDefinition service = new ServiceConfig(true, warnings).service(mapping, nameOf(mapping), null);
-        if (!service.portCheck()) {
-            warnings.accept(required(mapping, "checks").place()
-                    + ": 'checks: []' means that the instance is always passing: to check"
-                    + " its TCP port, remove the key 'checks'");
-        }
-        return service;
+        return new ServiceConfig(true).service(mapping, nameOf(mapping), null);
     }
 
     /** Parses the body of a request whose path has this name and id. Throws an {@link InvalidServiceException}. */
-    public static ServiceDefinition ofRequest(byte[] body, String name, String id, Consumer<String> warnings) {
+    public static ServiceDefinition ofRequest(byte[] body, String name, String id) {
         try {
             YamlNode.Mapping mapping = YamlNode.parseBody(TextFile.decode(Path.of("the body"), body))
                     .known(SERVICE_KEYS);
-            ServiceDefinition service = new ServiceConfig(false, warnings)
-                    .service(mapping, agreed(mapping, "name", name), agreed(mapping, "id", id));
-            Optional.ofNullable(service.address())
-                    .flatMap(HostPort::problemOf)
-                    .ifPresent(problem -> warnings.accept(id + " " + problem));
-            return service;
+            return new ServiceConfig(false).service(mapping, agreed(mapping, "name", name), agreed(mapping, "id", id));
         } catch (ConfigException | IOException e) {
             throw new InvalidServiceException(String.valueOf(e.getMessage()));
         }
     }
 
     /** Parses a service that has no path. Throws an {@link InvalidServiceException}. */
-    public static ServiceDefinition ofJson(JsonObject body, Consumer<String> warnings) {
+    public static ServiceDefinition ofJson(JsonObject body) {
         try {
             YamlNode.Mapping mapping = YamlNode.parseBody(body.encode()).known(SERVICE_KEYS);
-            return new ServiceConfig(false, warnings).service(mapping, nameOf(mapping), null);
+            return new ServiceConfig(false).service(mapping, nameOf(mapping), null);
         } catch (ConfigException e) {
             // The positions are not those of the caller's text.
             throw new InvalidServiceException(e.line().replaceFirst("^line \\d+, column \\d+: ", ""));
@@ -79,14 +66,15 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
     }
 
     /** Many programs sort the keys of the JSON that they write. In a file, only sorted names point to that. */
-    private void warnOfDefaultPort(YamlNode.Mapping mapping, String name) throws ConfigException {
+    private void requireDefaultPort(YamlNode.Mapping mapping, String name) throws ConfigException {
         List<String> ports =
                 mapping.entriesOf("ports").stream().map(YamlNode.Entry::key).toList();
         boolean mayBeReordered =
                 !mayReadFiles || ports.equals(ports.stream().sorted().toList());
         if (ports.size() > 1 && mayBeReordered && !mapping.entries().containsKey("port")) {
-            warnings.accept("the default port of " + name + " is " + ports.get(0)
-                    + ", only because it comes first in 'ports': set 'port' to the name or number of the default");
+            throw new ConfigException(
+                    mapping.place() + ": the default port of " + name + " depends on the order of 'ports', which"
+                            + " many tools sort: set 'port' to its name or number, as in 'port: " + ports.get(0) + "'");
         }
     }
 
@@ -103,7 +91,7 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
     private ServiceDefinition service(YamlNode.Mapping mapping, String name, @Nullable String id)
             throws ConfigException {
         agreed(mapping, "service", name);
-        warnOfDefaultPort(mapping, name);
+        requireDefaultPort(mapping, name);
         if (mapping.entriesOf("ports").isEmpty()) {
             required(mapping, "port");
         }
@@ -113,11 +101,11 @@ public record ServiceConfig(boolean mayReadFiles, Consumer<String> warnings) {
             for (YamlNode.Entry entry : mapping.entries().values()) {
                 apply(service, mapping, entry);
             }
-            ServiceDefinition built = service.build();
-            built.attributes()
-                    .warmUp()
-                    .problemWith(built.weight())
-                    .ifPresent(problem -> warnings.accept(name + ": " + problem));
+            ServiceDefinition built = service.build().requireUsableAddress();
+            Optional<String> problem = built.attributes().warmUp().problemWith(built.weight());
+            if (problem.isPresent()) {
+                throw new InvalidServiceException(problem.get());
+            }
             return built;
         } catch (InvalidServiceException e) {
             throw new ConfigException(mapping.place() + ": " + e.getMessage());

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class RequestEntryTest {
     private static ServiceDefinition read(String body) {
-        return ServiceConfig.ofRequest(body.getBytes(StandardCharsets.UTF_8), "Web_App", "w1", warning -> {});
+        return ServiceConfig.ofRequest(body.getBytes(StandardCharsets.UTF_8), "Web_App", "w1");
     }
 
     @Test
@@ -26,7 +26,7 @@ class RequestEntryTest {
         ServiceDefinition service = read(Character.toString(0xfeff) + json);
 
         assertEquals(List.of(raw, "/" + Character.toString(0x1f600)), service.tags());
-        assertEquals(service, ServiceConfig.ofFile(Objects.requireNonNull(YamlNode.parse(json)), warning -> {}));
+        assertEquals(service, ServiceConfig.ofFile(Objects.requireNonNull(YamlNode.parse(json))));
     }
 
     @Test

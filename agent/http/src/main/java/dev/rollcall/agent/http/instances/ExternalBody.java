@@ -13,7 +13,6 @@ import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -129,7 +128,7 @@ final class ExternalBody {
         return given.equals(new JsonObject(encode(stored, true).encode()));
     }
 
-    static ServiceDefinition parse(RequestBody body, Consumer<String> warnings) {
+    static ServiceDefinition parse(RequestBody body) {
         JsonObject service = body.source().copy();
         service.getMap().remove("port", 0);
         List.of("node", "registeredId").forEach(service::remove);
@@ -147,10 +146,10 @@ final class ExternalBody {
             throw RequestBody.invalid("service, address and a port from 1 to 65535 are required");
         }
         service.put("tags", body.texts("tags").stream().distinct().toList());
-        service.put("checks", body.objects("checks", check -> completed(check, body.text("address"))));
-        return ServiceConfig.ofJson(service, warnings).toBuilder()
-                .withoutPortCheck()
-                .build();
+        if (body.has("checks")) {
+            service.put("checks", body.objects("checks", check -> completed(check, body.text("address"))));
+        }
+        return ServiceConfig.ofJson(service);
     }
 
     /** Gives the target of a check the address as its default host. This route also takes days, and any URL as {@code http}. */

@@ -41,7 +41,6 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -154,35 +153,14 @@ public final class InstanceRoutes {
             case "agent" -> Registrar.IdScope.AGENT;
             default -> throw RequestBody.invalid("scope has to be service or agent");
         };
-        List<String> warnings = new ArrayList<>();
         ServiceDefinition definition =
-                ServiceConfig.ofRequest(body, context.pathParam("name"), context.pathParam("id"), warnings::add);
+                ServiceConfig.ofRequest(body, context.pathParam("name"), context.pathParam("id"));
         return registrar
                 .register(permit(context), definition, scope, false)
                 .map(found ->
                         found.orElseThrow(() -> new RejectedException(409, "another request has deregistered it")))
                 .map(registered -> withWarnings(
-                        registered,
-                        Stream.of(
-                                        warnings.stream(),
-                                        addressProblem(context, definition, registered).stream(),
-                                        definition.attributes().warmUp().problemWith(definition.weight()).stream(),
-                                        registrar.saveProblem().stream())
-                                .flatMap(Function.identity())
-                                .toList()));
-    }
-
-    /** A caller on another host usually means its own address. */
-    private static Optional<String> addressProblem(
-            RoutingContext context, ServiceDefinition given, Instance registered) {
-        return given.address() != null
-                ? Optional.empty()
-                : ApiRequest.of(context)
-                        .otherHost()
-                        .filter(caller -> !caller.equals(registered.address()))
-                        .map(caller -> "the instance has the address of the agent's host, " + registered.address()
-                                + ", but this request came from " + caller
-                                + ": set 'address' if the service runs there");
+                        registered, registrar.saveProblem().stream().toList()));
     }
 
     private Future<JsonObject> delete(RoutingContext context) {
@@ -300,12 +278,11 @@ public final class InstanceRoutes {
     /** An unchanged definition stays as it is stored, with the parts that only Consul's API can express. */
     private Future<JsonObject> register(RoutingContext context, RequestBody body) {
         Permit permit = permit(context);
-        List<String> warnings = new ArrayList<>();
         return unchanged(permit, body)
                 .compose(same -> same.map(one -> external.services()
                                 .change(one.service(), one.id(), stored -> stored, permit.writer(one.service())))
-                        .orElseGet(() -> external.register(permit, ExternalBody.parse(body, warnings::add))))
-                .map(registered -> withWarnings(registered, warnings));
+                        .orElseGet(() -> external.register(permit, ExternalBody.parse(body))))
+                .map(InstanceRecord::encode);
     }
 
     private Future<Optional<ExternalService>> unchanged(Permit permit, RequestBody body) {

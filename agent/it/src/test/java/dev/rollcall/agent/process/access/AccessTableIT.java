@@ -270,7 +270,8 @@ class AccessTableIT {
             as(Callers.register("payments", "pay-1").replace("register ", "register?replace-existing-checks=true "));
             as("POST /v1/agent/drain {\"undo\":true}");
             as(Callers.encoded("PUT /v1/catalog/deregister {'Node':'rds'}"));
-            as(Callers.encoded("POST /v1/external {'service':'payments','id':'ext','address':'127.0.0.8','port':80}"));
+            as(Callers.encoded(
+                    "POST /v1/external {'service':'payments','id':'ext','address':'127.0.0.8','port':80,'checks':[]}"));
             as("PUT /v1/agent/maintenance?enable=false");
             as("PUT /v1/agent/service/maintenance/pay-1?enable=false");
             as("PUT /v1/agent/check/warn/pay-1-ttl?note=" + SECRET);

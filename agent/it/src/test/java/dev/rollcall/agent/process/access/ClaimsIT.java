@@ -144,13 +144,13 @@ class ClaimsIT {
                     send(
                             ads,
                             "POST /v1/external {'service':'ads','id':'i" + id++
-                                    + "','address':'127.0.0.1','port':1,'tags':" + names(tags, "t") + "}");
+                                    + "','address':'127.0.0.1','port':1,'checks':[],'tags':" + names(tags, "t") + "}");
                 }
             }
             ok(
                     db,
-                    "POST /v1/external {'service':'db-next','address':'127.0.0.1','port':1,'tags':" + names(100, "t")
-                            + "}");
+                    "POST /v1/external {'service':'db-next','address':'127.0.0.1','port':1,'checks':[],'tags':"
+                            + names(100, "t") + "}");
             voter.kill();
             voter.start();
             callers.awaitStatus(200, Who.LOCAL, port, "GET /readyz");

@@ -290,7 +290,8 @@ class NeighboursIT {
         send(
                 web,
                 voterPort,
-                "POST /v1/external {'service':'" + service + "','address':'127.0.0.1','port':" + voterPort + "}");
+                "POST /v1/external {'service':'" + service + "','address':'127.0.0.1','checks':[],'port':" + voterPort
+                        + "}");
         Await.until(
                 service + " is listed",
                 () -> endpoints(voterPort, service) == 2 && endpoints(sidecarPort, service) == 2);

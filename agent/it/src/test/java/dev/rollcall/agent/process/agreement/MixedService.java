@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.AtomicReference;
 /** A service that fails over while it has a local instance. Both sites use the same id. */
 record MixedService(Host east, Host west) {
     void check() throws IOException {
-        east.command("register", "mixed/a", "--address=127.0.3.1", "--port=80");
-        west.command("register", "mixed/a", "--address=127.0.3.2", "--port=80");
+        east.command("register", "mixed/a", "--address=127.0.3.1", "--port=80", "--check=none");
+        west.command("register", "mixed/a", "--address=127.0.3.2", "--port=80", "--check=none");
         Await.until(
                 "west is the standby",
                 () -> Reader.objects(east.get("/v1/services/mixed?standby=true").getJsonArray("standby"))

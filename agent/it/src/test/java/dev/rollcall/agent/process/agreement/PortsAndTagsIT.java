@@ -72,13 +72,14 @@ class PortsAndTagsIT {
 
     @Test
     void allWritersGiveTheSamePorts() throws IOException {
-        host.send(json("PUT /v1/services/api/instances/api {'checks':[]," + PORTS + "}"));
-        host.send(json("POST /v1/external {'service':'external','address':'127.0.0.1'," + PORTS + "}"));
+        host.send(json("PUT /v1/services/api/instances/api {'checks':[],'port':'http'," + PORTS + "}"));
+        host.send(json(
+                "POST /v1/external {'service':'external','address':'127.0.0.1','checks':[],'port':1," + PORTS + "}"));
         host.send(json("PUT /v1/agent/service/register {'Name':'agent','Ports':" + CONSUL_PORTS + "}"));
         host.send(json(
                 "PUT /v1/catalog/register {'Node':'x','Address':'127.0.0.1','Service':{'Service':'catalog','Ports':"
                         + CONSUL_PORTS + "}}"));
-        host.command("register", "register", "--address=127.0.0.1", "--port=http=1", "--port=GRPC=2");
+        host.command("register", "register", "--address=127.0.0.1", "--port=http=1", "--port=GRPC=2", "--check=none");
         host.library.register(RegistrationOptions.of("library", 1)
                 .withPort("http", 1)
                 .withPort("grpc", 2)
@@ -112,7 +113,12 @@ class PortsAndTagsIT {
         assertEquals(400, refused.statusCode());
         assertTrue(refused.body().contains("a check decides the tag primary"));
         host.send(json("POST /v1/external {'service':'rds',") + body);
-        host.command("register", "cli", "--address=127.0.0.1", "--port=1", "--check-tag=replica=" + agent + "/version");
+        host.command(
+                "register",
+                "cli",
+                "--address=127.0.0.1",
+                "--port=" + host.port,
+                "--check-tag=replica=" + agent + "/version");
         for (String name : List.of("db", "rds", "cli")) {
             Await.until(
                     name + " passes",

@@ -216,7 +216,7 @@ class WritersAgainstReadersIT {
     private static void compareWithoutStore(Host client, Host voter) {
         int dead = TestCluster.ports(1).get(0);
         for (int port : List.of(client.port, dead)) {
-            voter.command("register", "probed/p" + port, "--address=127.0.0.1", "--port=" + port);
+            voter.command("register", "probed/p" + port, "--address=127.0.0.1", "--port=" + port, "--check=none");
         }
         Asked asked = new Asked("probed", "", "", true);
         Consumer<Set<Integer>> allShow = ports -> Stream.of(Reader.values())

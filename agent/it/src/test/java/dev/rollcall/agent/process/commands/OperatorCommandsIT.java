@@ -70,7 +70,8 @@ class OperatorCommandsIT {
             assertPrints("checks web", "web-1: check .* is passing");
             Await.until("c1 is listed", () -> output("agents").matches("(?s).*\nc1 .* client .* alive .* web\n.*"));
 
-            assertPrints("register db --address 127.0.0.1 --port 5432 --id db-1", "db/db-1 is registered, .*");
+            assertPrints(
+                    "register db --address 127.0.0.1 --port 5432 --id db-1 --check none", "db/db-1 is registered, .*");
             Await.until("db is listed", () -> output("services").contains("\ndb "));
             assertPrints("instances db", "db-1 +127.0.0.1:5432 .* yes +100%");
             new AgentMonitor(clientPort).get("/v1/services/db");
@@ -89,7 +90,7 @@ class OperatorCommandsIT {
             endpoint = "127.0.0.1:" + voter.clientPort();
             new AgentMonitor(voter.clientPort()).awaitReady();
             for (String service : List.of("db", "mail", "old")) {
-                output("register " + service + " --address 127.0.0.1 --port 5432 --tag v2 --id one");
+                output("register " + service + " --address 127.0.0.1 --port 5432 --tag v2 --id one --check none");
             }
             output("site name east");
             output("failover --default --to west --force");

@@ -10,6 +10,7 @@ import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.DnsAgent;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -117,8 +118,12 @@ class RoutingCommandsIT {
     @Test
     void aCheckWithATagIsNoFailure() {
         String url = "http://127.0.0.1:" + agent.clientPort() + "/missing";
-        prints(0, "register pg --address=127.0.0.1 --port=1 --check-tag=primary=" + url, "is registered");
+        prints(
+                0,
+                "register pg --address=127.0.0.1 --port=" + URI.create(url).getPort() + " --check-tag=primary=" + url,
+                "is registered");
         await("checks pg", "does not set the tag primary");
+        await("instances pg", "passing");
         assertFalse(prints(0, "instances pg", "passing").contains("check"));
     }
 

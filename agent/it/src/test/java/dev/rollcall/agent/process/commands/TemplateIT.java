@@ -58,7 +58,8 @@ class TemplateIT {
     void weightsOfASplitFitIntoHaproxy() throws Exception {
         Callers callers = new Callers(null);
         for (String tag : List.of("v1", "v2")) {
-            String body = "{'service':'web','id':'%s','tags':['%1$s'],'address':'10.0.0.1','port':80,'weight':300}";
+            String body =
+                    "{'service':'web','id':'%s','tags':['%1$s'],'address':'10.0.0.1','port':80,'weight':300,'checks':[]}";
             callers.awaitStatus(
                     200,
                     Callers.Who.LOCAL,

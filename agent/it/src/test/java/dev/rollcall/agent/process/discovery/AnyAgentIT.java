@@ -235,7 +235,8 @@ class AnyAgentIT {
                 "--agent-password-file=" + directory.resolve("passwords/payments.password"));
         await(0, "GET /v1/agents", "'id':'a1'");
 
-        String external = "POST /v1/external {'service':'orders','id':'o2','address':'127.0.0.8','port':80}";
+        String external =
+                "POST /v1/external {'service':'orders','id':'o2','address':'127.0.0.8','port':80,'checks':[]}";
         String instance = "/v1/services/orders/instances/o1/";
         for (String request : List.of(
                 "POST " + instance + "override {'drain':true}",

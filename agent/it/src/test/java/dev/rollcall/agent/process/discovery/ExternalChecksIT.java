@@ -121,7 +121,7 @@ class ExternalChecksIT {
 
     @Test
     void twoPortsOfALongHostNameAreTwoInstancesThatKeepTheirIds() {
-        String register = "POST /v1/external {'service':'db','address':'" + "h".repeat(63) + "','port':";
+        String register = "POST /v1/external {'service':'db','checks':[],'address':'" + "h".repeat(63) + "','port':";
         String first = new JsonObject(send(register + "5432}")).getString("id");
         String second = new JsonObject(send(register + "6432}")).getString("id");
         assertEquals("db-" + "h".repeat(60), first);
@@ -136,7 +136,7 @@ class ExternalChecksIT {
 
     @Test
     void overridesAndChangedRegistrationsAtTheSameTimeBothApply() {
-        String register = "POST /v1/external {'service':'db','id':'d1','address':'127.0.0.9','port':";
+        String register = "POST /v1/external {'service':'db','id':'d1','checks':[],'address':'127.0.0.9','port':";
         send(register + "1}");
         Await.until(
                 "the voter checks", () -> !values("rollcall/history-recorder").isEmpty());

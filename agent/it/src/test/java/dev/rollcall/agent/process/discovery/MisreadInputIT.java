@@ -117,11 +117,14 @@ class MisreadInputIT {
     @CsvSource({"POST /v1/external, outside", "PUT /v1/services/inside/instances/a, inside"})
     void bothRoutesTakeTheSameBody(String route, String name) {
         String start = route + " {'id':'a','address':'127.0.0.9','ports':{'metrics':1,'web':2},";
+        var ambiguous =
+                CALLERS.send(Who.LOCAL, east.clientPort(), (start + "'name':'" + name + "'}").replace('\'', '"'));
+        assertContains("depends on the order of 'ports'", ambiguous.body());
         String first = send(
                 east,
-                start + "'name':'" + name + "','wan-address':'127.0.0.8','checks':[{'tcp':'127.0.0.9:2','fall':2}]}");
+                start + "'port':1,'name':'" + name
+                        + "','wan-address':'127.0.0.8','checks':[{'tcp':'127.0.0.9:2','fall':2}]}");
         assertEquals("127.0.0.8", new JsonObject(first).getString("wanAddress"));
-        assertContains("the default port of " + name + " is metrics", first);
 
         JsonObject second = new JsonObject(send(
                 east,
@@ -155,6 +158,25 @@ class MisreadInputIT {
                     .write((head + body.length() + "\r\n\r\n" + body.replace('\'', '"')).getBytes(UTF_8));
             return new String(socket.getInputStream().readAllBytes(), UTF_8);
         }
+    }
+
+    @Test
+    void anExternalInstanceGetsACheckOfItsPort() {
+        send(east, "POST /v1/external {'service':'dead','id':'api','address':'127.0.0.1','port':1}");
+        run("register", "dead/cli", "--address=127.0.0.1", "--port=1");
+        assertEquals(
+                0,
+                new JsonObject(send(east, "GET /v1/services/dead"))
+                        .getJsonArray("endpoints")
+                        .size());
+        run("register", "dead/cli", "--address=127.0.0.1", "--port=1", "--check=none");
+        run("register", "dead/open", "--address=127.0.0.1", "--port=" + west.clientPort());
+        Await.until(
+                "two pass",
+                () -> new JsonObject(send(east, "GET /v1/services/dead"))
+                                .getJsonArray("endpoints")
+                                .size()
+                        == 2);
     }
 
     @Test

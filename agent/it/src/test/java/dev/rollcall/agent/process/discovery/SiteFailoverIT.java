@@ -179,6 +179,7 @@ class SiteFailoverIT {
                 WEST_HOST + ":2379/v1/external",
                 "-d",
                 JsonObject.of("service", "web", "id", "external", "address", external, "port", 8080)
+                        .put("checks", List.of())
                         .encode());
         remote.add(external);
         awaitTraffic("the backup of west", remote);

@@ -167,7 +167,7 @@ class EveryCommandIT {
         prints("web", "services confirm", "web");
         prints("until", "handover", "--for=1m");
         prints("drains its instances", "handover", "--undo");
-        prints("is registered", "register", "db --address=127.0.0.1 --port=5432 --id=db-1");
+        prints("is registered", "register", "db --address=127.0.0.1 --port=5432 --id=db-1 --check=none");
         lists("db-1", "instances", "db");
         Files.writeString(directory.resolve("t.ftl"), "<#list service('db') as e>${e.id?upper_case} ${e.port}</#list>");
         prints("", "template", "DIR/t.ftl --to=DIR/rendered --once");

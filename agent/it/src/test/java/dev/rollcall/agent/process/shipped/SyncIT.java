@@ -181,9 +181,9 @@ class SyncIT {
         assertTrue(callers.ok(port, "checks", "orders").contains("no checks"));
 
         api.create(SERVICES, service("machines", "target", "orders"));
-        callers.ok(port, "register", "orders", "--id=a", "--address=10.2.0.1", "--port=81");
-        callers.ok(port, "register", "orders", "--id=b", "--address=10.2.0.2", "--port=82");
-        callers.ok(port, "register", "orders", "--id=c", "--address=127.0.0.1", "--port=81");
+        callers.ok(port, "register", "orders", "--id=a", "--address=10.2.0.1", "--port=81", "--check=none");
+        callers.ok(port, "register", "orders", "--id=b", "--address=10.2.0.2", "--port=82", "--check=none");
+        callers.ok(port, "register", "orders", "--id=c", "--address=127.0.0.1", "--port=81", "--check=none");
         awaitReady("machines", "10.2.0.1:81", "10.2.0.2:82");
         awaitEvent("machines", "c is left out");
         callers.ok(port, "split", "orders", "kubernetes=10");
@@ -239,7 +239,7 @@ class SyncIT {
         String page = Files.readString(Path.of("../../docs/guides/kubernetes.md"));
         Map<String, Object> example = new Yaml().load(page.replaceAll("(?s).*```yaml(\\sapiVersion.*?)```.*", "$1"));
         api.create(SERVICES, new JsonObject(example));
-        callers.ok(port, "register", "db", "--address=10.2.2.1", "--port=5432", "--tag=primary");
+        callers.ok(port, "register", "db", "--address=10.2.2.1", "--port=5432", "--tag=primary", "--check=none");
         Replica first = startSync().awaitReady();
         awaitInstances("stays", "10.1.2.1:8080 passing");
         awaitInstances("goes", "10.1.2.2:8080 passing");
@@ -302,7 +302,7 @@ class SyncIT {
         api.create(SERVICES.replace("default", "closed"), service("hidden", "register", "true"));
         api.create(SERVICES, service("lost", "target", "lost"));
         api.create(SERVICES, service("named", "target", "named"));
-        callers.ok(port, "register", "named", "--address=db.test", "--port=1");
+        callers.ok(port, "register", "named", "--address=db.test", "--port=1", "--check=none");
         Path hosts = Files.writeString(directory.resolve("hosts"), "10.2.5.1 db.test\n");
         String resolver = "ROLLCALL_JAVA_OPTS=-Djdk.net.hosts.file=" + hosts;
         Replica first = startSync(resolver);
@@ -382,7 +382,7 @@ class SyncIT {
         startVoter();
         register("typo", "10.1.7.1");
         api.create(SERVICES, service("typo-out", "target", "machine"));
-        callers.ok(port, "register", "machine", "--address=10.2.7.1", "--port=81");
+        callers.ok(port, "register", "machine", "--address=10.2.7.1", "--port=81", "--check=none");
         Replica first = startSync().awaitReady();
         awaitInstances("typo", "10.1.7.1:8080 passing");
         awaitReady("typo-out", "10.2.7.1:81");

@@ -1,12 +1,12 @@
 package dev.rollcall.agent.process.startup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.IsolatedNetwork;
 import dev.rollcall.registry.fixture.Await;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -44,27 +44,18 @@ class HostSurroundingsIT {
     }
 
     @Test
-    void warnsOfServicesAtAWildcardAddress() throws Exception {
-        Path file = Files.writeString(directory.resolve("s.yaml"), "services: [{name: file, port: 2, address: '::'}]");
+    void refusesServicesAtAWildcardAddress() throws Exception {
         try (IsolatedNetwork network = new IsolatedNetwork(directory);
-                AgentProcess agent = voter(
-                        network,
-                        "--service=flag",
-                        "--service-port=1",
-                        "--service-address=0.0.0.0",
-                        "--services-file=" + file)) {
+                AgentProcess agent = voter(network)) {
             start(network, agent);
-            put(network, "agent/service/register", "{'Name':'api','Port':3,'Address':'0:0::0'}");
-            put(
-                    network,
-                    "catalog/register",
-                    "{'Node':'n','Address':'0.0.0.0','Service':{'Service':'external','Port':4}}");
-            for (String service : List.of("flag", "file", "api", "external")) {
-                Await.until(
-                        "a warning names " + service,
-                        () -> agent.log()
-                                .lines()
-                                .anyMatch(line -> line.contains(service + "/") && line.contains("wildcard address")));
+            for (String request : List.of(
+                    "services/own/instances/a {'port':2,'address':'::'}",
+                    "agent/service/register {'Name':'api','Port':3,'Address':'0:0::0'}",
+                    "catalog/register {'Node':'n','Address':'0.0.0.0','Service':{'Service':'external','Port':4}}")) {
+                String[] parts = request.replace('\'', '"').split(" ", 2);
+                String response =
+                        network.run("curl", "-sS", "-X", "PUT", "http://127.0.0.1:2379/v1/" + parts[0], "-d", parts[1]);
+                assertTrue(response.contains("wildcard address"), response);
             }
         }
     }
@@ -83,9 +74,5 @@ class HostSurroundingsIT {
 
     private static String responses(IsolatedNetwork network, String queries) throws Exception {
         return network.run("sh", "-c", "dig -p 8600 +tries=1 +time=20 " + queries + " | grep -c status: || true");
-    }
-
-    private static void put(IsolatedNetwork network, String path, String body) throws Exception {
-        network.run("curl", "-fsS", "-XPUT", "-d", body.replace('\'', '"'), "http://127.0.0.1:2379/v1/" + path);
     }
 }

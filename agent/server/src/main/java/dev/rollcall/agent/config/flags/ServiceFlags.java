@@ -104,7 +104,7 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
             }
             labels(service);
             checks().forEach(service::check);
-            ServiceDefinition built = service.build();
+            ServiceDefinition built = service.build().requireUsableAddress();
             built.attributes()
                     .warmUp()
                     .problemWith(built.weight())

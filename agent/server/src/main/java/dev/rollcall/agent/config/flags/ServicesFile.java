@@ -128,7 +128,7 @@ record ServicesFile(Source source, Path file, Map<String, Placed> services, Cons
             }
             if (known && !entry.isEmpty()) {
                 for (YamlNode item : entry.value().asList("services")) {
-                    ServiceDefinition service = ServiceConfig.ofFile(item, warnings);
+                    ServiceDefinition service = ServiceConfig.ofFile(item);
                     String address = service.address() == null ? source.defaultAddress() : service.address();
                     add(service.toBuilder().address(address).build(), item.place());
                 }

@@ -186,11 +186,10 @@ class ObeyOrRefuseTest {
     }
 
     @Test
-    void warnsOfEmptyListOfChecks() throws Exception {
+    void anEmptyListOfChecksOptsOut() throws Exception {
         Path file = write("services:\n- {name: a, port: 1}\n- {name: b, port: 2, checks: []}");
         AgentConfig config = load("--services-file=" + file);
         assertFalse(config.discovery().services().get(1).portCheck());
-        warning(config, file + ": line 3, column 22: 'checks: []' means that the instance is always passing");
     }
 
     private static String refused(String line, Map<String, String> environment) {

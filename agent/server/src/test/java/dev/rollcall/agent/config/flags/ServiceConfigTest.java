@@ -12,6 +12,7 @@ import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.HostPort;
+import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.StatusCodes;
 import dev.rollcall.registry.model.WarmUp;
@@ -19,7 +20,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -72,13 +72,9 @@ class ServiceConfigTest {
                 minute,
                 only(web, Map.of("ROLLCALL_APP_WARM_UP", "1m")).attributes().warmUp());
         byte[] body = "{\"port\":80,\"weight\":9,\"warm-up\":\"60s\"}".getBytes(StandardCharsets.UTF_8);
-        List<String> warnings = new ArrayList<>();
-        assertEquals(
-                minute,
-                ServiceConfig.ofRequest(body, "web", "w", warnings::add)
-                        .attributes()
-                        .warmUp());
-        assertTrue(warnings.toString().contains("the weight 9 is too small"), warnings::toString);
+        var refused = assertThrows(InvalidServiceException.class, () -> ServiceConfig.ofRequest(body, "web", "w"));
+        assertTrue(String.valueOf(refused.getMessage()).contains("the weight 9 is too small"));
+        assertRefused(web + " --service-address 0.0.0.0", "wildcard address");
         assertRefused("--service-warm-up 2h", "warm-up of 7200s is out of range");
         assertRefused("--service-warm-up soon", "is not a time");
     }
