@@ -9,6 +9,7 @@ import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.store.ContextLoop;
+import dev.rollcall.agent.consul.http.common.CommonParameters;
 import dev.rollcall.agent.consul.http.common.ConsulResponse;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.Permit;
@@ -23,9 +24,6 @@ import io.vertx.ext.web.RoutingContext;
 public record ReloadRoutes(Reloader reloader, Gate gate) {
     private static final String PATH = "/v1/agent/reload";
 
-    /** Consul's Go client adds what it is configured with to each request. They do not change what is reloaded. */
-    private static final Parameters OF_CONSUL = Parameters.of("token", "dc", "wait", "ns", "partition");
-
     public void mountOn(Router router) {
         ApiRoutes api = new ApiRoutes(router, gate, failure(Problem::send));
         api.change(HttpMethod.POST, PATH, Parameters.NONE, this::reload);
@@ -34,7 +32,7 @@ public record ReloadRoutes(Reloader reloader, Gate gate) {
                 .handler(new CrossOriginFilter(ConsulResponse::error))
                 .handler(ApiRequest.handler(gate::identifyWriter))
                 .handler(context -> {
-                    OF_CONSUL.checkChange(context);
+                    CommonParameters.checkChange(context);
                     BodyReader.requireNone(context);
                 })
                 .handler(this::reload);

@@ -61,6 +61,7 @@ class OpenApiIT {
             PUT /v1/services/web/instances/Own_1/checks/c
             PUT /v1/services/web/instances/Own_1/checks/c {'status':'warning','output':'slow'}
             GET /v1/external?service=web
+            GET /v1/services?rules=true
             POST /v1/services/web/instances/ext/override?wait=true {'drain':true,'weight':7,'tags':['u'],'reason':'r','for':'1h'}
             POST /v1/services/web/instances/ext/override {'drain':false,'weight':null}
             GET /v1/services/web/instances/ext/checks
