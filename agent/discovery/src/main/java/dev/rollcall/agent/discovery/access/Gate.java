@@ -161,7 +161,7 @@ public final class Gate {
         // The store checks what the agent writes. It must be able to drain and remove a service that the store denies.
         Future<Rights> caller =
                 isUnchecked(request) ? Future.succeededFuture(GrantedRights.UNLIMITED) : rights(request, true);
-        http.proceed(caller.map(rights -> http.attach(new Permit(this, request, rights))));
+        http.proceed(caller.map(rights -> http.attach(new Permit(this, http, request, rights))));
     }
 
     private boolean isUnchecked(Request request) {

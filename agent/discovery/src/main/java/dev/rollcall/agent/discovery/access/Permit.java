@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** What the caller of a request may change. Each check fails with a {@link RejectedException}. */
 public final class Permit {
@@ -29,9 +28,10 @@ public final class Permit {
     private final Gate gate;
     private final Gate.Request request;
     private final Rights rights;
-    private @Nullable ApiRequest http;
+    private final ApiRequest http;
 
-    Permit(Gate gate, Gate.Request request, Rights rights) {
+    Permit(Gate gate, ApiRequest http, Gate.Request request, Rights rights) {
+        this.http = http;
         this.gate = gate;
         this.request = request;
         this.rights = rights;
@@ -39,14 +39,17 @@ public final class Permit {
 
     /** Returns the permit of a request that has passed {@link Gate#identifyWriter}. */
     public static Permit of(ApiRequest http) {
-        Permit permit = Objects.requireNonNull(http.attached(Permit.class), "the route does not identify its caller");
-        permit.http = http;
-        return permit;
+        return Objects.requireNonNull(http.attached(Permit.class), "the route does not identify its caller");
     }
 
     /** Returns the request of the caller. */
     public ApiRequest http() {
-        return Objects.requireNonNull(http);
+        return http;
+    }
+
+    /** Whether authentication is enabled, and the caller has credentials of its own. */
+    public boolean isAuthenticated() {
+        return gate.isAuthenticationEnabled() && request.caller().hasCredentials();
     }
 
     /** Returns the name for records and history; empty for the user of this agent. */

@@ -91,7 +91,6 @@ public record ServiceConfig(boolean mayReadFiles) {
     private ServiceDefinition service(YamlNode.Mapping mapping, String name, @Nullable String id)
             throws ConfigException {
         agreed(mapping, "service", name);
-        requireDefaultPort(mapping, name);
         if (mapping.entriesOf("ports").isEmpty()) {
             required(mapping, "port");
         }
@@ -102,6 +101,7 @@ public record ServiceConfig(boolean mayReadFiles) {
                 apply(service, mapping, entry);
             }
             ServiceDefinition built = service.build().requireUsableAddress();
+            requireDefaultPort(mapping, name);
             Optional<String> problem = built.attributes().warmUp().problemWith(built.weight());
             if (problem.isPresent()) {
                 throw new InvalidServiceException(problem.get());

@@ -26,7 +26,7 @@ record CallerHost(@Nullable InetAddress address, boolean relayed, boolean authen
         return new CallerHost(
                 permit.http().otherHost().map(HostAddress::address).orElse(null),
                 RelayHeaders.isRelayed(permit.http()::hasHeader),
-                !permit.user().isEmpty());
+                permit.isAuthenticated());
     }
 
     /**

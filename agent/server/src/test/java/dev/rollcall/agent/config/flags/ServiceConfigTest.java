@@ -74,7 +74,7 @@ class ServiceConfigTest {
         byte[] body = "{\"port\":80,\"weight\":9,\"warm-up\":\"60s\"}".getBytes(StandardCharsets.UTF_8);
         var refused = assertThrows(InvalidServiceException.class, () -> ServiceConfig.ofRequest(body, "web", "w"));
         assertTrue(String.valueOf(refused.getMessage()).contains("the weight 9 is too small"));
-        assertRefused(web + " --service-address 0.0.0.0", "wildcard address");
+        assertRefused("--service-address 0.0.0.0", "wildcard address");
         assertRefused("--service-warm-up 2h", "warm-up of 7200s is out of range");
         assertRefused("--service-warm-up soon", "is not a time");
     }
