@@ -197,12 +197,6 @@ class ObeyOrRefuseTest {
                 .line();
     }
 
-    /** Requires exactly one warning, which contains the text. */
-    private static void warning(AgentConfig config, String text) {
-        List<String> warnings = config.log().warnings();
-        assertTrue(warnings.size() == 1 && warnings.get(0).contains(text), warnings::toString);
-    }
-
     private static List<String> targets(AgentConfig config) {
         return config.discovery().services().get(0).checks().stream()
                 .map(CheckDefinition::target)
