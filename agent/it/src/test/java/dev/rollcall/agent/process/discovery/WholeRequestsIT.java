@@ -31,7 +31,7 @@ class WholeRequestsIT {
             "POST /v3beta/kv/deleterange",
             "POST /v3/kv/txn",
             "POST /v3/lease/revoke",
-            "POST /v3/lock/lock",
+            "POST /v3/lock/unlock",
             "POST /v3/auth/enable",
             "POST /eureka/apps/X",
             "PUT /eureka/apps/X/x",
