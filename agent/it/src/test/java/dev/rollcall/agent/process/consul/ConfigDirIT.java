@@ -58,7 +58,7 @@ class ConfigDirIT {
             assertEquals("80 rack=1 [disk passing, serfHealth passing, service:web passing]", shown(monitor));
 
             Files.writeString(web, WEB.replace("ttl = \"1h\"", "alias_service = \"db\""));
-            assertTrue(put(monitor, "reload").body().contains("'alias_service' is not supported"));
+            assertEquals(400, put(monitor, "reload").statusCode());
 
             Files.writeString(web, WEB);
             assertEquals(

@@ -48,7 +48,7 @@ public record TableQueries(
     private static final List<String> CONTENT_PARAMETERS =
             List.of("passing", "tag", "node-meta", "near", "pretty", "dc");
 
-    /** Parameters with which a response may be cached. Others wait, ask the store, or are reported. */
+    /** Parameters with which a response may be cached. Others wait, or ask the store. */
     private static final Set<String> CACHED_PARAMETERS =
             Set.of("passing", "tag", "node-meta", "near", "pretty", "dc", "stale", "cached");
 
