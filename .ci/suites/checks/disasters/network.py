@@ -58,9 +58,10 @@ class Host:
         return other
 
     def start(self, program: str, *command: Word) -> None:
+        own_home = os.environ | {"XDG_STATE_HOME": str(self.directory.resolve())}  # where a voter notes its store
         with open(self.directory / f"{program}.log", "ab") as log:
             self.programs[program] = subprocess.Popen([*self._nsenter, *command], cwd=self.directory, stdin=subprocess.DEVNULL,
-                                                      stdout=log, stderr=log, start_new_session=True)
+                                                      stdout=log, stderr=log, start_new_session=True, env=own_home)
 
     def run(self, *command: Word) -> str:
         result = subprocess.run([*self._nsenter, *command], cwd=self.directory, stdin=subprocess.DEVNULL, capture_output=True,

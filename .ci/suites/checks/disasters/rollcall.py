@@ -57,8 +57,7 @@ class Rollcall(Agents):
         if node.http_check:
             flags += [f"--check={HEALTH_URL}"]
         preload = devices.preload(host, self.layout.preload) if self.layout.preload else []
-        state = f"XDG_STATE_HOME={host.directory.resolve()}"  # each host has a home of its own
-        host.start("agent", "env", state, *preload, self.executable, "agent", *flags)
+        host.start("agent", *preload, self.executable, "agent", *flags)
 
     def restart_signal(self) -> signal.Signals:
         unit = (CHECKOUT / "deploy/systemd/rollcall.service").read_text()
