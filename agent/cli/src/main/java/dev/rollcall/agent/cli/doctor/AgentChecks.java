@@ -61,6 +61,9 @@ final class AgentChecks {
         if (!agent.isRollcall()) {
             return noAgent(name, agent);
         }
+        if (agent.refusals().contains(AgentReport.NEEDS_USER) && agent.unready() == null) {
+            return new Finding(name + " shows its members to users only", AgentReport.NEEDS_USER.action());
+        }
         return new Finding(
                 name + " is not connected to a member of its cluster",
                 "start the voters, or correct its --join, --agent-user and --agent-password-file; its log says what it tried");

@@ -316,9 +316,7 @@ final class Collector {
     /** Returns the services that an agent could not register. Each problem lacks its subject. */
     private static List<CheckOutcome.Finding> refusals(HttpResult response) {
         if (response.status() == 401) {
-            String problem = "shows its services to users only, so they were not examined";
-            return List.of(
-                    new CheckOutcome.Finding(problem, "give a valid --user or --token, or a --cert that names a user"));
+            return List.of(AgentReport.NEEDS_USER);
         }
         JsonReader agent = response.json();
         return Stream.concat(agent.children("services").stream(), agent.children("refusals").stream())

@@ -23,12 +23,14 @@ import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -54,6 +56,7 @@ class SavedListsIT {
     Path directory;
 
     private final int port = FreePorts.next();
+    private final int dnsPort = FreePorts.next();
     private Callers callers = new Callers(null);
 
     @ParameterizedTest
@@ -272,12 +275,12 @@ class SavedListsIT {
                     restart(client);
                 }
                 assertEquals(restarted ? 503 : 200, status(token, ORDERS));
-                assertEquals(restarted ? 503 : 401, status(Who.ANONYMOUS, ORDERS));
+                assertEquals(401, status(Who.ANONYMOUS, ORDERS));
                 assertEquals(200, status(Who.LOCAL, ORDERS));
                 assertEquals("orders".equals(agentUser) ? 403 : 200, status(Who.LOCAL, "GET /v1/services/billing"));
                 if (restarted) {
                     for (String list : List.of("GET /v1/services", "GET /v1/catalog/services")) {
-                        assertEquals(503, status(Who.ANONYMOUS, list));
+                        assertEquals(401, status(Who.ANONYMOUS, list));
                         assertEquals(
                                 !"orders".equals(agentUser),
                                 callers.send(Who.LOCAL, port, list).body().contains("billing"));
@@ -313,6 +316,7 @@ class SavedListsIT {
                         "--name=client",
                         "--data-dir=" + directory.resolve("client"),
                         "--join=127.0.0.1:" + store,
+                        "--dns-listen=127.0.0.1:" + dnsPort,
                         callers.listenUrls(port)));
     }
 
@@ -355,18 +359,19 @@ class SavedListsIT {
         return callers.send(who, port, request).statusCode();
     }
 
-    private DnsResponseCode dns(String service) {
+    private DnsResponseCode dns(String service) throws IOException {
         Buffer query = Buffer.buffer(new byte[] {0, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0});
         for (String label : List.of(service, "service", "rollcall", "")) {
             query.appendByte((byte) label.length()).appendString(label);
         }
         byte[] ofTypeA = query.appendBytes(new byte[] {0, 1, 0, 1}).getBytes();
-        String request =
-                "GET /dns-query?dns=" + Base64.getUrlEncoder().withoutPadding().encodeToString(ofTypeA);
-        byte[] response = callers.later(Who.LOCAL, port, request, HttpResponse.BodyHandlers.ofByteArray())
-                .join()
-                .body();
-        return DnsResponseCode.valueOf(response[3] & 0xF);
+        try (DatagramSocket socket = new DatagramSocket()) {
+            socket.setSoTimeout(30_000);
+            socket.send(new DatagramPacket(ofTypeA, ofTypeA.length, InetAddress.getLoopbackAddress(), dnsPort));
+            byte[] response = new byte[512];
+            socket.receive(new DatagramPacket(response, response.length));
+            return DnsResponseCode.valueOf(response[3] & 0xF);
+        }
     }
 
     /** Returns the encoded response to a new Envoy that asks for all clusters. */
