@@ -224,8 +224,9 @@ final class AgentHttp implements AgentApi {
     private CommandException refusal(Endpoint endpoint, HttpResult response) {
         String detail = response.detail();
         if (response.status() == 401 && !hasToken) {
-            detail = "authentication is enabled, and the agent's --anonymous-hosts does not cover this host:"
-                    + " give --user, --token, or a --cert that names a user";
+            detail =
+                    "authentication is enabled, and the agent lends no user to this host (see its --anonymous-hosts and --agent-user):"
+                            + " give --user, --token, or a --cert that names a user";
         } else if (response.status() == 401 && response.body().isEmpty()) {
             detail = "the token is unknown, revoked or expired";
         }

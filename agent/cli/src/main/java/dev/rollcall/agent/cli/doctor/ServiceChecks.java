@@ -27,6 +27,11 @@ final class ServiceChecks {
     private ServiceChecks() {}
 
     static CheckOutcome services(ClusterReport report) {
+        if (report.services().isEmpty()
+                && report.agents().values().stream()
+                        .anyMatch(agent -> agent.refusals().contains(AgentReport.NEEDS_USER))) {
+            return CheckOutcome.skipped("services", "the agents show them to users only");
+        }
         List<Finding> findings = new ArrayList<>();
         if (report.agents().values().stream()
                 .anyMatch(agent -> agent.metrics().value("rollcall_imports_abandoned") > 0)) {
