@@ -23,7 +23,7 @@ final class SavedDefinitions {
     /** @throws InvalidServiceException if the service has no name or no id */
     static ServiceDefinition service(JsonObject saved) {
         try {
-            return DefinitionJson.decode(saved);
+            return DefinitionJson.decode(saved).requireUsableAddress();
         } catch (InvalidServiceException | IllegalArgumentException invalid) {
             String reason = "not valid, register the service again: " + invalid.getMessage();
             CheckAction refused = new CheckAction.Refused(CheckAction.Type.TTL, reason, saved.encode(), true);

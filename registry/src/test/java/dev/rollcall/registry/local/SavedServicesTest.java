@@ -160,8 +160,8 @@ class SavedServicesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"intervalMs,2000,1", "weight,100,-1", "ttl,10,1"})
-    void invalidDefinitionIsCriticalAndStays(String field, int valid, int invalid) throws IOException {
+    @CsvSource({"intervalMs,2000,1", "weight,100,-1", "ttl,10,1", "address,\"127.0.0.1\",\"0.0.0.0\""})
+    void invalidDefinitionIsCriticalAndStays(String field, String valid, String invalid) throws IOException {
         Path file = directory.resolve("services.json");
         LocalServices first = start(1, file, false).services();
         Await.value(first.register(WEB, false));
