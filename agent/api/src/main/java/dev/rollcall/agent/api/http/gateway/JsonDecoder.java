@@ -242,10 +242,11 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
             return;
         }
         List<String> names = field.getEnumType().getValues().stream()
+                .filter(one -> one.getNumber() != 0)
                 .map(EnumValueDescriptor::getName)
                 .toList();
-        // The default would take its place, such as EQUAL in a comparison. Only a read may have a foreign name, as in
-        // etcd.
+        // The default would take its place, such as EQUAL in a comparison. As in etcd, a read accepts that,
+        // unless the name resembles another value.
         if (!field.getContainingType().getName().equals("RangeRequest")
                 || Spelling.variantOf(parser.getText(), names) != null) {
             throw invalidValue(field);
