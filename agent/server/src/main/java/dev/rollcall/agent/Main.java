@@ -13,6 +13,7 @@ import dev.rollcall.agent.config.flags.Variables;
 import dev.rollcall.agent.log.Logging;
 import dev.rollcall.agent.runtime.NativeLibraries;
 import dev.rollcall.agent.runtime.UndecodedText;
+import dev.rollcall.agent.snapshot.SnapshotFiles;
 import dev.rollcall.common.text.PlainText;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.snapshot;
 
 import dev.rollcall.agent.config.flags.RestoreFlags;
 import dev.rollcall.agent.member.membership.InitialCluster;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.snapshot;
 
 import dev.rollcall.agent.base.Booleans;
 import dev.rollcall.agent.base.ConfigException;
@@ -28,7 +28,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** {@code rollcall snapshot status} and {@code restore}: they read a saved snapshot and need no running agent. */
-final class SnapshotFiles {
+public final class SnapshotFiles {
+    private static final int USAGE = 2;
+
     private static final String BUMP = "bump-revision";
     private static final String MARK_COMPACTED = "mark-compacted";
     private static final String REPLACE = "replace";
@@ -40,7 +42,7 @@ final class SnapshotFiles {
             Set.of("name", "data-dir", "initial-cluster", "initial-advertise-peer-urls", "initial-cluster-token", BUMP);
     private static final Set<String> STATUS_FLAGS = Set.of("w", "write-out");
 
-    static final String STATUS_HELP = """
+    public static final String STATUS_HELP = """
             Usage: rollcall snapshot status FILE [-w table|json]
             Verifies every checksum of a snapshot of Rollcall or etcd and prints its revision and size.
 
@@ -48,7 +50,7 @@ final class SnapshotFiles {
 
             Example: rollcall snapshot status backup.db
             """;
-    static final String RESTORE_HELP = """
+    public static final String RESTORE_HELP = """
             Usage: rollcall snapshot restore FILE [flags]
             Creates the store of one member of a new cluster that starts with the snapshot's keys.
             The snapshot is one of Rollcall, or of etcd 3.4 to 3.7.
@@ -143,7 +145,7 @@ final class SnapshotFiles {
     }
 
     /** Whether a command line, without the program's name, is one of these commands. */
-    static boolean handles(List<String> args) {
+    public static boolean handles(List<String> args) {
         return args.size() > 1
                 && args.get(0).equals("snapshot")
                 && (args.get(1).equals("status") || args.get(1).equals("restore"));
@@ -155,7 +157,7 @@ final class SnapshotFiles {
      * @param args a command line that it {@link #handles}
      * @return the exit code: 2 for an error of the command line, 1 for any other
      */
-    static int run(List<String> args, PrintStream out, PrintStream err) {
+    public static int run(List<String> args, PrintStream out, PrintStream err) {
         boolean status = args.get(1).equals("status");
         List<String> words = args.subList(2, args.size());
         if (words.contains("--help") || words.contains("-h")) {
@@ -175,7 +177,7 @@ final class SnapshotFiles {
         } catch (ConfigException e) {
             err.append("rollcall: " + e.getMessage() + ", see rollcall snapshot " + (status ? "status" : "restore")
                     + " --help\n");
-            return Main.USAGE;
+            return USAGE;
         } catch (NoSuchFileException e) {
             err.append("rollcall: " + e.getFile() + " does not exist\n");
         } catch (AccessDeniedException e) {

@@ -1,4 +1,4 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.snapshot;
 
 import dev.rollcall.agent.base.Interruption;
 import dev.rollcall.storage.etcd.Progress;
