@@ -149,7 +149,7 @@ public final class ReplicatedState {
         if (entry.index() != applied + 1 || entry.term() < appliedTerm) {
             throw new IllegalStateException("entry " + entry + " after " + applied + "/" + appliedTerm);
         }
-        guard.check(kv.indexBytes() + leases.bytes());
+        guard.check(indexBytes());
         CommandResult outcome = switch (entry.kind()) {
             case NOOP -> null;
             case NORMAL -> apply(entry, Command.decode(entry.data()), null, new ResponseReservation(memory));
@@ -369,6 +369,11 @@ public final class ReplicatedState {
 
     public KvStore kv() {
         return kv;
+    }
+
+    /** Approximate heap usage of keys, revisions and leases. */
+    public long indexBytes() {
+        return kv.indexBytes() + leases.bytes();
     }
 
     public LeaseTable leases() {

@@ -25,7 +25,6 @@ import dev.rollcall.agent.member.disk.LogTruncation;
 import dev.rollcall.agent.member.disk.NoSpaceAlarm;
 import dev.rollcall.agent.member.disk.QuotaRecovery;
 import dev.rollcall.agent.member.disk.SnapshotInstaller;
-import dev.rollcall.agent.member.etcd.common.StoreViews;
 import dev.rollcall.agent.member.lease.LeaderLeases;
 import dev.rollcall.agent.member.lease.LeaseRouter;
 import dev.rollcall.agent.member.membership.LocalMemberTable;
@@ -184,7 +183,7 @@ public final class Member {
         this.quotaRecovery = new QuotaRecovery(
                 info,
                 state.alarms(),
-                StoreViews.of(state)::indexBytes,
+                state::indexBytes,
                 config.limits().maxRequestBytes(),
                 copies(),
                 proposals);
