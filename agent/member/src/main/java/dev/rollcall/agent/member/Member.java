@@ -181,12 +181,7 @@ public final class Member {
         this.publisher = new MemberPublisher(vertx, address, peers, reads, proposals);
         this.spaceAlarm = new NoSpaceAlarm(vertx, files.directory().space(), state.alarms(), self, proposals);
         this.quotaRecovery = new QuotaRecovery(
-                info,
-                state.alarms(),
-                state::indexBytes,
-                config.limits().maxRequestBytes(),
-                copies(),
-                proposals);
+                info, state.alarms(), state::indexBytes, config.limits().maxRequestBytes(), copies(), proposals);
         ChangeChecks checks = new ChangeChecks(
                 self,
                 state.members(),

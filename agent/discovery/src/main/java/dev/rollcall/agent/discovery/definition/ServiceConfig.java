@@ -65,12 +65,11 @@ public record ServiceConfig(boolean mayReadFiles) {
         return required(mapping, onlyAlias ? "service" : "name").text();
     }
 
-    /** Many programs sort the keys of the JSON that they write. In a file, only sorted names point to that. */
+    /** Many programs sort the keys that they write, so sorted names do not say which one was first. */
     private void requireDefaultPort(YamlNode.Mapping mapping, String name) throws ConfigException {
         List<String> ports =
                 mapping.entriesOf("ports").stream().map(YamlNode.Entry::key).toList();
-        boolean mayBeReordered =
-                !mayReadFiles || ports.equals(ports.stream().sorted().toList());
+        boolean mayBeReordered = ports.equals(ports.stream().sorted().toList());
         if (ports.size() > 1 && mayBeReordered && !mapping.entries().containsKey("port")) {
             throw new ConfigException(
                     mapping.place() + ": the default port of " + name + " depends on the order of 'ports', which"
