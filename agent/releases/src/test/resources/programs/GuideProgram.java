@@ -46,6 +46,8 @@ public class GuideProgram {
     private static void sendRequest(String agent, Path cache) {
         RollcallResolver resolver = RollcallResolver.create(
                 Vertx.vertx(), RollcallOptions.of(agent).withZone("eu-1").withCacheDirectory(cache));
+        MeterRegistry meters = new SimpleMeterRegistry();
+        new RollcallMetrics(resolver).bindTo(meters);
         HttpClient client = resolver.httpClientBuilder().build();
         ServiceAddress web = ServiceAddress.of("web");
         Object body = client.request(new RequestOptions().setServer(web).setURI("/hello"))
@@ -56,9 +58,6 @@ public class GuideProgram {
                 })
                 .await();
         System.out.println("> " + body);
-
-        MeterRegistry meters = new SimpleMeterRegistry();
-        new RollcallMetrics(resolver).bindTo(meters);
         System.out.println("> metrics " + !meters.getMeters().isEmpty());
     }
 }

@@ -21,22 +21,18 @@ final class SurfaceBreaks {
     /** @param refused the reason for each line of {@code flags.txt} that this build does not accept */
     static List<Break> ofFlags(Map<String, String> refused) {
         List<String> flags = refused.keySet().stream()
-                .map(SurfaceBreaks::settingOf)
+                .map(FlagProbe::settingOf)
                 .filter(name -> name.startsWith("--"))
                 .toList();
         List<Break> breaks = new ArrayList<>();
         refused.forEach((line, reason) -> {
-            String name = settingOf(line);
+            String name = FlagProbe.settingOf(line);
             String flag = FlagProbe.flagOf(name);
             breaks.add(new Break(
                     line + ": " + reason,
                     flags.contains(flag) ? List.of(List.of(flag), List.of(name)) : List.of(List.of(name))));
         });
         return breaks;
-    }
-
-    private static String settingOf(String line) {
-        return line.split("[ =]", 4)[2];
     }
 
     /** Compares lines of {@code commands.txt}. */
