@@ -41,8 +41,7 @@ class UpgradeTableTest {
     void onlyANewRowWithAStepCounts(String changelog) {
         AssertionError error =
                 assertThrows(AssertionError.class, () -> new UpgradeTable(changelog, "1.0").assertNames(FLAG));
-        assertTrue(
-                error.getMessage().contains("flag alone --cors=x: it is unknown (name `--cors`)"), error::getMessage);
+        assertTrue(error.toString().contains("flag alone --cors=x: it is unknown (name `--cors`)"), error::getMessage);
     }
 
     @Test
