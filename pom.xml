@@ -4,7 +4,7 @@
 
   <groupId>dev.rollcall</groupId>
   <artifactId>rollcall</artifactId>
-  <version>0.5.0</version>
+  <version>0.6.0</version>
   <packaging>pom</packaging>
   <name>Rollcall</name>
   <description>Service discovery and leases beside every service: the etcd v3 API in one Java process.</description>

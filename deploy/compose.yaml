@@ -10,7 +10,7 @@
 name: rollcall
 
 x-rollcall: &rollcall
-  image: rollcall:0.5.0
+  image: rollcall:0.6.0
   restart: unless-stopped
   read_only: true
   cap_drop: [ALL]

@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.rollcall</groupId>
     <artifactId>rollcall</artifactId>
-    <version>0.5.0</version>
+    <version>0.6.0</version>
   </parent>
   <artifactId>rollcall-raft</artifactId>
   <name>Rollcall :: raft</name>

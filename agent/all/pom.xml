@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.rollcall</groupId>
     <artifactId>rollcall-agent-parent</artifactId>
-    <version>0.5.0</version>
+    <version>0.6.0</version>
   </parent>
   <artifactId>rollcall-agent</artifactId>
   <name>Rollcall :: agent :: all</name>

@@ -17,7 +17,7 @@ spec:
       enableServiceLinks: false
       initContainers:
         - name: rollcall
-          image: "rollcall:0.5.0"
+          image: "rollcall:0.6.0"
           restartPolicy: Always
           env:
             - { name: ROLLCALL_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }

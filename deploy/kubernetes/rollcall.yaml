@@ -120,7 +120,7 @@ spec:
               app.kubernetes.io/instance: "rollcall"
       containers:
         - name: rollcall
-          image: "rollcall:0.5.0"
+          image: "rollcall:0.6.0"
           imagePullPolicy: IfNotPresent
           env:
             - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }

@@ -10,7 +10,7 @@
   </parent>
   <groupId>dev.rollcall.examples</groupId>
   <artifactId>spring-example</artifactId>
-  <version>0.5.0</version>
+  <version>0.6.0</version>
   <name>Rollcall :: examples :: Spring Boot</name>
   <description>A Spring Boot service that registers and finds services with Spring Cloud Consul.</description>
 

@@ -5,7 +5,7 @@ voters: 3
 # Name of the StatefulSet and the Service; default: that of the release. Do not change it after the first start either.
 fullnameOverride: ""
 
-image: rollcall:0.5.0
+image: rollcall:0.6.0
 imagePullPolicy: IfNotPresent
 imagePullSecrets: [] # names of Secrets
 

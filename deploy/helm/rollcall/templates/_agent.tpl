@@ -2,7 +2,7 @@
 An agent beside a service, as a native sidecar. "rollcall.inject" derives it from a pod. Charts can also describe it themselves:
 
   initContainers:
-    {{- include "rollcall.agent" (dict "image" "rollcall:0.5.0" "join" "rollcall.default.svc:2379" "service" "web" "port" 8080) | nindent 4 }}
+    {{- include "rollcall.agent" (dict "image" "rollcall:0.6.0" "join" "rollcall.default.svc:2379" "service" "web" "port" 8080) | nindent 4 }}
 
 "join" is a list of addresses, or a text with commas between them.
 With "certificates" true, the pod needs a volume "rollcall-certificates" with the files ca.crt, agent.crt and agent.key.
