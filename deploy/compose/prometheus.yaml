@@ -10,6 +10,7 @@ scrape_configs:
       - targets: ["voter-1:2381", "voter-2:2381", "voter-3:2381", "web-1:2381", "web-2:2381", "orders:2381", "gateway:2381", "envoy:2381"]
 
   # All instances that are registered. The name "rollcall" has the addresses of all voters.
+  # With authentication, add "authorization: {credentials_file: FILE}" beside "url", with a token of "rollcall token create".
   - job_name: services
     http_sd_configs:
       - url: http://rollcall:2379/v1/prometheus/targets
