@@ -104,7 +104,7 @@ public final class RollcallOptions {
         return with(copy -> copy.tls = new PemFiles(files.ca(), certificate, key));
     }
 
-    /** Sets the token for registrations, and for lookups at agents with {@code --require-read-permission}. Surrounding white space is ignored. */
+    /** Sets the token for registrations and lookups in a cluster with authentication. Surrounding white space is ignored. */
     public RollcallOptions withToken(String text) {
         return with(copy -> copy.token = HttpAgent.parseToken(text));
     }

@@ -103,7 +103,7 @@ public enum Flag {
             Section.AGENT,
             "NAME",
             "dc1",
-            "Site of this agent. If it is given, the agent registers nothing in a cluster that was named otherwise.",
+            "Site of this agent. A voter gives a cluster without a name this one. In a cluster with another name, the agent registers nothing.",
             Trait.OURS),
     ZONE(
             Section.AGENT,
