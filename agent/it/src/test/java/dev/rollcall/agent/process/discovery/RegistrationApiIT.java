@@ -103,7 +103,11 @@ class RegistrationApiIT {
     @Test
     void idOfAnotherOwnerIsRefusedAndNothingRemains() {
         expect(200, "", voter, "PUT /v1/services/taken/instances/own" + PLAIN);
-        expect(200, "", voter, "POST /v1/external {'service':'taken','id':'ext','address':'127.0.0.1','port':80}");
+        expect(
+                200,
+                "",
+                voter,
+                "POST /v1/external {'service':'taken','id':'ext','address':'127.0.0.1','port':80,'checks':[]}");
         for (String id : List.of("own", "ext")) {
             // An agent that gets no response from the store in time accepts the registration.
             Await.until(id + " is refused", () -> {
@@ -199,11 +203,11 @@ class RegistrationApiIT {
     }
 
     @Test
-    void unusableAddressGetsAWarning() {
+    void unusableAddressIsRefused() {
         for (String address : List.of("1::2::3", "0.0.0.0", "999.1.1.1", "a..b")) {
             expect(
-                    200,
-                    "'warnings'",
+                    400,
+                    address,
                     voter,
                     "PUT /v1/services/odd/instances/o {'port':1,'checks':[],'address':'" + address + "'}");
         }
