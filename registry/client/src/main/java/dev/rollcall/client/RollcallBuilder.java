@@ -44,7 +44,7 @@ public final class RollcallBuilder {
         return this;
     }
 
-    /** Sets the token for registrations, and for lookups at agents with {@code --require-read-permission}. */
+    /** Sets the token for registrations and lookups in a cluster with authentication. */
     public RollcallBuilder token(String text) {
         token = HttpAgent.parseToken(text);
         return this;

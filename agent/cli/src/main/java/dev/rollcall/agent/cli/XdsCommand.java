@@ -189,7 +189,7 @@ final class XdsCommand {
                 names = "--token",
                 paramLabel = "TOKEN",
                 description =
-                        "for agents with --require-read-permission; the file contains it (default: $ROLLCALL_TOKEN)")
+                        "for an agent on another host, with authentication; the file contains it (default: $ROLLCALL_TOKEN)")
         private @Nullable String token;
 
         @Override
