@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  * A note outside the data directory that a voter which serves other hosts has a store. It tells a first start from one in another
  * working directory, or with a directory that is lost or not mounted, which would found an empty cluster in place of the real one.
  *
- * <p>The file is in {@code $XDG_STATE_HOME/rollcall}, and is named after the name, the data directory as it is written, and the client
- * ports. Its lines are the absolute directory, and the token and the other voters in the flags.
+ * <p>The file is in {@code $XDG_STATE_HOME/rollcall}, and is named after the name, the data directory as it is written, and the lowest
+ * client port. Its lines are the absolute directory, and the token and the other voters in the flags.
  */
 public final class LastStart {
     private static final Logger log = LoggerFactory.getLogger(LastStart.class);
@@ -62,12 +62,11 @@ public final class LastStart {
     }
 
     private static String fileName(MemberConfig config) {
-        List<Integer> ports = config.urls().listenClients().stream()
-                .map(HttpUrl::port)
-                .distinct()
-                .sorted()
-                .toList();
-        String voter = config.name() + "\n" + config.dataDir().normalize() + "\n" + ports;
+        int port = config.urls().listenClients().stream()
+                .mapToInt(HttpUrl::port)
+                .min()
+                .orElse(0);
+        String voter = config.name() + "\n" + config.dataDir().normalize() + "\n" + port;
         byte[] hash = Sha256.create().digest(voter.getBytes(StandardCharsets.UTF_8));
         return "voter-" + HexFormat.of().formatHex(hash, 0, NAME_BYTES);
     }
