@@ -65,6 +65,13 @@ record CallerHost(@Nullable InetAddress address, boolean relayed, boolean authen
         }
     }
 
+    /** Refuses a further check that would examine the agent's host for an instance on that of the caller. */
+    void requireFits(CheckDefinition check, String instanceAddress) {
+        if (address != null && address.equals(HostAddress.address(instanceAddress)) && isOtherHost()) {
+            requireOfCaller(check.action().host(), NetUtil.toAddressString(address), false);
+        }
+    }
+
     /** A command runs as the agent's user, so reaching the agent's port is not enough for it. */
     void requireMayRun(List<CheckDefinition> checks) {
         boolean runsCommand = checks.stream().anyMatch(check -> check.type() == CheckAction.Type.COMMAND);

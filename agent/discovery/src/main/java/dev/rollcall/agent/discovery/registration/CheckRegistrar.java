@@ -31,12 +31,14 @@ public final class CheckRegistrar {
 
     /** Adds or replaces a check of the instance with a registered id, or of the node if that is empty. */
     public Future<?> add(Permit permit, String instance, CheckDefinition check) {
-        CallerHost.of(permit).requireMayRun(List.of(check));
+        CallerHost caller = CallerHost.of(permit);
+        caller.requireMayRun(List.of(check));
         return instance.isEmpty()
                 ? changeNode(permit, node -> node.addCheck(check))
-                : table.change(
-                        finder.local(permit, null, instance),
-                        one -> services.as(permit.user()).addCheck(one.service(), one.id(), check));
+                : table.change(finder.local(permit, null, instance), one -> {
+                    caller.requireFits(check, one.address());
+                    return services.as(permit.user()).addCheck(one.service(), one.id(), check);
+                });
     }
 
     /** Removes the caller's checks with this id. */

@@ -51,6 +51,9 @@ class CallerHostTest {
             assertEquals(
                     "10.0.0.1", REMOTE.place(checked.withAddress("10.0.0.1")).address());
             assertEquals(checked, LOCAL.place(checked));
+            CheckDefinition added = checked.checks().get(0);
+            assertThrows(InvalidServiceException.class, () -> REMOTE.requireFits(added, "203.0.113.7"), url);
+            REMOTE.requireFits(added, "10.0.0.1");
         }
     }
 
