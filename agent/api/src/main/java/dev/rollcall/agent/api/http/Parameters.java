@@ -96,11 +96,15 @@ public record Parameters(List<String> single, List<String> repeatable, List<Stri
             } else if (!repeatable.contains(name)) {
                 List<String> known = names();
                 String meant = Spelling.variantOf(name, known);
-                if (change || meant != null || foreign.contains(name)) {
+                if (change || meant != null || isForeign(name)) {
                     throw unknown(written, meant, known);
                 }
             }
         }
+    }
+
+    private boolean isForeign(String name) {
+        return foreign.contains(name) || (name.endsWith("s") && foreign.contains(name.substring(0, name.length() - 1)));
     }
 
     private boolean takes(String name) {

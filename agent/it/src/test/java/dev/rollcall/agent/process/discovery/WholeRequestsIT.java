@@ -106,6 +106,7 @@ class WholeRequestsIT {
         refused("GET /v1/instances?filter=port==1&filter=port==2", "repeated");
         refused("GET /v1/history?snice=1h", "write since");
         refused("GET /v1/external?services=db", "write service");
+        refused("GET /v1/prometheus/targets?services=db", "services");
         refused("GET /livez?verbose&listed=30s", "listed");
         assertTrue(isRefused(send("GET /v1/services?tag=a", "Accept", "text/event-stream"), "single services"));
         for (String path : List.of("services/db?", "services?", "history?", "instances/search?tag=a&", "agents?")) {
