@@ -73,6 +73,8 @@ class GatewayFilesIT {
     @SuppressWarnings("NullAway.Init")
     private static DnsAgent agent;
 
+    private static String rootPassword;
+
     @SuppressWarnings("NullAway.Init")
     private static DnsAgent west;
 
@@ -104,6 +106,7 @@ class GatewayFilesIT {
         rollcall("site", "add", "west", "--join=127.0.0.1:" + west.clientPort());
         CALLERS.addUser(Who.LOCAL, agent.clientPort(), "agent", "READWRITE", "rollcall/", "rollcall-voters/");
         rollcall("auth", "init", "--directory=" + directory.resolve("passwords"));
+        rootPassword = "--password-file=" + directory.resolve("passwords/root.password");
         for (int host : List.of(2, 3)) {
             Await.value(vertx.createHttpServer()
                     .webSocketHandler(socket -> {})
@@ -415,8 +418,14 @@ class GatewayFilesIT {
     void templatesKeepTheRatioOfWeightsAndLeaveOutInvalidAddresses(String file) throws Exception {
         register("web", "light", "127.0.0.2", 1);
         register("web", "heavy", "127.0.0.3", 3);
-        register("web", "invalid", "1::2::3", 1);
-        register("web", "scoped", "fe80::1%lo", 1);
+        for (String address : List.of("1::2::3", "fe80::1%lo")) {
+            RawRecord invalid = new RawRecord("web", "invalid" + address.length(), address);
+            rollcall("kv", "put", invalid.key(), invalid.value(), "--user=root", rootPassword);
+            resources.push(() -> rollcall("kv", "del", invalid.key(), "--user=root", rootPassword));
+            Await.until(
+                    "it is listed",
+                    () -> atAgent("GET /v1/services/web?all=true").contains(address));
+        }
         start(file);
         awaitStatus(203, "/");
         List<Integer> statuses = new ArrayList<>();

@@ -59,7 +59,13 @@ class ManualSnippetsIT {
         startAgent("--listen-metrics-urls=http://10.9.1.1:8080");
         register("web", "web.test");
         register("gone", "gone.invalid");
-        register("invalid", "1::2::3");
+        RawRecord invalid = new RawRecord("invalid", "invalid", "1::2::3");
+        List<String> put = new ArrayList<>(AgentProcess.rollcall());
+        put.addAll(List.of("kv", "put", invalid.key(), invalid.value()));
+        network.run(put.toArray(String[]::new));
+        Await.until(
+                "it is listed",
+                () -> network.get(AGENT + "/v1/services/invalid?all=true").contains(invalid.address()));
         register("late", "late.test");
         assertEquals(
                 JsonArray.of(), new JsonObject(network.get(AGENT + "/v1/services/invalid")).getJsonArray("endpoints"));
