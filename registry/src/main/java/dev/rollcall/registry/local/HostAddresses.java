@@ -51,14 +51,16 @@ final class HostAddresses {
     @Nullable
     ServiceDefinition complete(ServiceDefinition declared) {
         String configured = declared.address();
-        if (configured == null) {
-            return host == null
-                    ? null
-                    : declared.at(host).toBuilder()
-                            .attributes(given -> given.withSeenAs(seenAs))
-                            .build();
+        String address = configured == null ? host : replacements.getOrDefault(configured, configured);
+        if (address == null) {
+            return null;
         }
-        String address = replacements.getOrDefault(configured, configured);
-        return declared.withAddress(address).at(address);
+        ServiceDefinition placed = (configured == null ? declared : declared.withAddress(address)).at(address);
+        // An application that names the address of its container has guessed it like the agent.
+        return configured == null || (address.equals(host) && !seenAs.isEmpty())
+                ? placed.toBuilder()
+                        .attributes(given -> given.withSeenAs(seenAs))
+                        .build()
+                : placed;
     }
 }

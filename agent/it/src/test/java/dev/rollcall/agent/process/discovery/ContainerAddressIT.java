@@ -78,6 +78,15 @@ class ContainerAddressIT {
         network.send("PUT", VOTER + "/v1/services/web/instances/near", "{\"address\":\"10.8.0.1\",\"port\":8080}");
         awaitEndpoints("10.8.0.1");
 
+        // An application has guessed the same address.
+        String guessed = "{\"address\":\"172.17.0.2\",\"port\":8080}";
+        String own = "http://127.0.0.1:2379/v1/services/named/instances/a";
+        Program.run(0, on("container", "curl", "-fsS", "-X", "PUT", own, "-d", guessed));
+        Await.until(
+                "its probe fails too",
+                () -> network.get(VOTER + "/v1/services/named").contains("172.17.0.2")
+                        && network.get(VOTER + "/v1/services/named?all=true").contains("address-guessed"));
+
         // The translation stays, as for a routed pod.
         Program.run(0, on("host", "sh", "-c", "echo 1 >/proc/sys/net/ipv4/ip_forward"));
         network.run("ip", "route", "add", "172.17.0.2/32", "via", "10.8.0.2");
