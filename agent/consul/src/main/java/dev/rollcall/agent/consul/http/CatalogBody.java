@@ -137,6 +137,7 @@ record CatalogBody(
         String notes = !probed && !body.text("Output").isEmpty() ? body.text("Output") : body.text("Notes");
         fields.put("Name", body.text("Name")).put("Notes", notes).put("Status", body.text("Status"));
         body.refuseScopes();
+        body.refuse("move it into Definition", "HTTP", "TCP", "GRPC");
         // Fields of a check that the client has read.
         body.ignore("Node", "Notes", "Output", "ServiceName", "ServiceTags", "Type", "Interval", "Timeout");
         body.ignore("CreateIndex", "ModifyIndex");
