@@ -122,6 +122,8 @@ class ChartIT {
                 "voter",
                 Map.of(
                         "ROLLCALL_LISTEN_CLIENT_URLS",
+                        "http://10.9.1.1:2379,http://127.0.0.1:2389",
+                        "ROLLCALL_ADVERTISE_CLIENT_URLS",
                         "http://10.9.1.1:2379",
                         "ROLLCALL_LISTEN_METRICS_URLS",
                         "http://0.0.0.0:8080"));
@@ -139,7 +141,7 @@ class ChartIT {
                 "the probe passes",
                 () -> network.get("http://10.9.1.2:" + probe.getValue("port") + probe.getString("path"))
                         .endsWith("ok\n"));
-        String endpoints = "http://rollcall:2379/v1/health/service/web?passing";
+        String endpoints = "http://127.0.0.1:2389/v1/health/service/web?passing";
         Await.until("the service gets traffic", () -> network.get(endpoints).contains("8080"));
         network.run(sidecar.preStop());
         Await.until(
