@@ -1,7 +1,6 @@
 package dev.rollcall.net;
 
 import java.nio.charset.StandardCharsets;
-import org.apiguardian.api.API;
 
 /**
  * The outcome of a call. Source: gRPC, {@code statuscodes.md}.
@@ -9,7 +8,6 @@ import org.apiguardian.api.API;
  * @param code the number on the wire
  * @param message for the client; empty if the call succeeded
  */
-@API(status = API.Status.INTERNAL)
 public record GrpcStatus(int code, String message) {
     public static final int CANCELLED = 1;
     public static final int UNKNOWN = 2;

@@ -5,7 +5,6 @@ import dev.rollcall.registry.model.Instance;
 import java.util.Arrays;
 import java.util.IntSummaryStatistics;
 import java.util.List;
-import org.apiguardian.api.API;
 
 /**
  * How DNS responses distribute clients over the endpoints of a name.
@@ -13,7 +12,6 @@ import org.apiguardian.api.API;
  * @param weighted whether the first record follows the rules of the gateways; otherwise each record is first in turn
  * @param zone the zone that these rules prefer; empty for none
  */
-@API(status = API.Status.INTERNAL)
 public record DnsBalance(boolean weighted, String zone) {
     public static final DnsBalance ROUND_ROBIN = new DnsBalance(false, "");
 

@@ -4,10 +4,8 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
 import java.util.List;
-import org.apiguardian.api.API;
 
 /** The questions of DNS that concern all services, or nodes. Thread-safe. */
-@API(status = API.Status.INTERNAL)
 public interface DnsCatalog {
     /** Returns the instances at an IP address in its canonical form. */
     Future<List<Instance>> at(String address);

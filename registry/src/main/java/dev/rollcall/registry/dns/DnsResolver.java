@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /** Resolves DNS questions from the current endpoint table. Thread-safe, never blocks. */
@@ -37,7 +36,6 @@ public final class DnsResolver {
     }
 
     /** Creates a resolver that needs no table of all services. */
-    @API(status = API.Status.INTERNAL)
     public DnsResolver(DnsZone zone, Lookup lookup, DnsCatalog catalog, int ttlSeconds) {
         this.zone = zone;
         this.lookup = lookup;
@@ -61,13 +59,11 @@ public final class DnsResolver {
     }
 
     /** Returns a resolver in which the services that a test refuses do not exist. Where the test fails, the answer is SERVFAIL. */
-    @API(status = API.Status.INTERNAL)
     public DnsResolver restrictedTo(Function<String, Future<Boolean>> readable) {
         return new DnsResolver(this, readable);
     }
 
     /** Resolves a name that may be abbreviated: {@code orders} means {@code orders.service.rollcall.}. Never fails. */
-    @API(status = API.Status.INTERNAL)
     public Future<DnsAnswer> lookUpShort(String name, DnsRecordType type) {
         String complete = zone.complete(DnsQuery.normalizedName(name));
         return lookUp(complete, type, true)
@@ -89,7 +85,6 @@ public final class DnsResolver {
      *     endpoints first
      * @return null if the name is neither in the domain nor the reverse name of a known address
      */
-    @API(status = API.Status.INTERNAL)
     public Future<@Nullable DnsAnswer> lookUp(String name, DnsRecordType type, boolean complete) {
         Lookup.Version version = lookup.version();
         if (version == null && !zone.containsAddress(name)) {

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,7 +57,6 @@ public final class DnsZone {
     }
 
     /** @param domain in lower case, without the final dot */
-    @API(status = API.Status.INTERNAL)
     public DnsZone(String domain, DnsBalance balance) {
         this.domain = domain + ".";
         this.serverName = "ns." + this.domain;
@@ -176,7 +174,6 @@ public final class DnsZone {
     }
 
     /** Whether a name of this domain is in an unknown datacenter, or is one of the servers. Another Consul knows these better. */
-    @API(status = API.Status.INTERNAL)
     public boolean isOfOtherCluster(String name, SiteDirectory sites) {
         if (!contains(name) || name.equals(domain) || name.equals(serverName)) {
             return false;
@@ -191,7 +188,6 @@ public final class DnsZone {
     }
 
     /** The same for a cluster without links. */
-    @API(status = API.Status.INTERNAL)
     public boolean isOfOtherCluster(String name, String ownDatacenter) {
         return isOfOtherCluster(name, SiteDirectory.of(ownDatacenter));
     }

@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import org.apiguardian.api.API;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +25,6 @@ import org.slf4j.LoggerFactory;
  * <p>One request can also delete the history and the key of its recorder. So all voters watch, and the next recorder has the
  * events. The work for the deletions of one period is limited, however many they are.
  */
-@API(status = API.Status.INTERNAL)
 public final class Deletions {
     /** Limit of the records of one kind that are read and recorded in a period. */
     static final int MAX_RECORDED = 50;

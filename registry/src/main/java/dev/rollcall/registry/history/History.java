@@ -18,7 +18,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -164,7 +163,6 @@ public final class History {
     }
 
     /** Records an event that all voters have seen, if this agent is the recorder, or becomes it within a minute. */
-    @API(status = API.Status.INTERNAL)
     public void offer(InstanceChange event) {
         loop.run(() -> recorder.offer(event));
     }

@@ -6,10 +6,8 @@ import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import io.vertx.core.Future;
 import java.util.List;
-import org.apiguardian.api.API;
 
 /** Checks one external service and writes its record, without a lease. Confined to the loop of the agent's own services. */
-@API(status = API.Status.INTERNAL)
 public final class ExternalRegistration {
     private final HostAddresses addresses = new HostAddresses();
     private final String node;

@@ -33,7 +33,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +44,6 @@ import org.jspecify.annotations.Nullable;
  * @param user who has registered it; empty without authentication
  * @param nodeState a copy from the {@link dev.rollcall.registry.agents.ExternalNode}
  */
-@API(status = API.Status.INTERNAL)
 public record ExternalService(
         ServiceDefinition definition, String node, String nodeAddress, String user, NodeState nodeState) {
     public static final String PREFIX = "rollcall/external/";

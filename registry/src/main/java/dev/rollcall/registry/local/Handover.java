@@ -11,7 +11,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +23,6 @@ import org.slf4j.LoggerFactory;
  * The next run continues with the statuses in marked records, moves the keys to its own leases, and then revokes that lease with
  * the instances that it no longer has.
  */
-@API(status = API.Status.INTERNAL)
 public final class Handover {
     public static final Duration DEFAULT_TIME = Duration.ofSeconds(60);
 

@@ -27,14 +27,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Changes any instance and reads its checks, whichever agent owns it. An instance of this agent needs no store; the owner of any
  * other gets an {@link InstanceRequest}. Futures fail with {@link RequestFailedException} or an error of the store. Thread-safe.
  */
-@API(status = API.Status.INTERNAL)
 public final class InstanceRequests {
     /** Maximum number of requests that wait for an owner. */
     public static final int MAX_OPEN = 64;

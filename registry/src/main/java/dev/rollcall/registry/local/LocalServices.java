@@ -29,7 +29,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,7 +48,6 @@ public final class LocalServices {
     private static final int MAX_REASON = InstanceOverride.MAX_REASON;
 
     /** The reason of a maintenance mode that was given none. */
-    @API(status = API.Status.INTERNAL)
     public static final String DEFAULT_MAINTENANCE = "in maintenance mode, no reason given";
 
     private final EventLoopExecutor loop;
@@ -80,7 +78,6 @@ public final class LocalServices {
     }
 
     /** Uses the given loop and probes, for example those of a simulation. */
-    @API(status = API.Status.INTERNAL)
     public LocalServices(
             EventLoopExecutor loop,
             KeyValue store,
@@ -208,17 +205,14 @@ public final class LocalServices {
     }
 
     /** Returns the host of this agent. Its first settings have to be given before {@link #start}. */
-    @API(status = API.Status.INTERNAL)
     public LocalNode node() {
         return node;
     }
 
-    @API(status = API.Status.INTERNAL)
     public SiteGuard site() {
         return shared.site();
     }
 
-    @API(status = API.Status.INTERNAL)
     public Handover handover() {
         return handover;
     }
@@ -234,7 +228,6 @@ public final class LocalServices {
     }
 
     /** Like {@link #setHostAddress(String)}, with the {@link dev.rollcall.registry.model.ServiceAttributes#seenAs} of that address. */
-    @API(status = API.Status.INTERNAL)
     public void setHostAddress(@Nullable String address, String seenAs) {
         loop.run(() -> {
             shared.addresses().setSeenAs(seenAs);
@@ -296,7 +289,6 @@ public final class LocalServices {
      * @param naming returns the names of a service; runs once for each change of a definition
      * @return finds the services with a name, in a time that does not depend on the number of the others
      */
-    @API(status = API.Status.INTERNAL)
     public Function<String, Future<List<LocalService>>> index(Function<ServiceDefinition, Set<String>> naming) {
         RegistrationIndex index = new RegistrationIndex(naming);
         loop.run(() -> registrations.addIndex(index));
@@ -444,7 +436,6 @@ public final class LocalServices {
      * Starts or ends the maintenance mode of the agent for one instance, on behalf of a user who owns its service but not the
      * agent. It is independent of {@link #setMaintenance}, and {@link #setAgentMaintenance} replaces it.
      */
-    @API(status = API.Status.INTERNAL)
     public Future<Void> setTeamMaintenance(String service, String id, boolean enabled, String reason) {
         return changeModes(service, id, modes -> modes.setTeamMaintenance(maintenanceReason(enabled, reason), user));
     }
@@ -495,7 +486,6 @@ public final class LocalServices {
      * @param disconnect closes this connection; runs on any thread when the instance is deregistered or the agent stops
      * @return the action that the caller runs when the connection has closed
      */
-    @API(status = API.Status.INTERNAL)
     public Future<Runnable> connect(String service, String id, Runnable disconnect) {
         return loop.call(
                 () -> Future.succeededFuture(registrations.require(service, id).connect(disconnect)));
@@ -522,13 +512,11 @@ public final class LocalServices {
     }
 
     /** Returns why a restart would lose the last changes; empty if they are saved. */
-    @API(status = API.Status.INTERNAL)
     public Optional<String> saveProblem() {
         return file.flatMap(SavedServicesFile::problem);
     }
 
     /** Sets the reason that configured instances show while they pass. */
-    @API(status = API.Status.INTERNAL)
     public void setNote(String text) {
         note = PlainText.escape(text);
     }

@@ -6,7 +6,6 @@ import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.Status;
 import java.util.List;
 import java.util.Map;
-import org.apiguardian.api.API;
 
 /**
  * What the configuration of an agent says about its host.
@@ -14,7 +13,6 @@ import org.apiguardian.api.API;
  * @param id see {@link NodeState#id}
  * @param checks each with an id
  */
-@API(status = API.Status.INTERNAL)
 public record NodeSettings(String id, Map<String, String> meta, List<CheckDefinition> checks) {
     public static final NodeSettings NONE = new NodeSettings("", Map.of(), List.of());
 

@@ -12,7 +12,6 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import org.apiguardian.api.API;
 
 /**
  * A change of the override of an instance.
@@ -22,7 +21,6 @@ import org.apiguardian.api.API;
  * @param reason why they end, for the history; may be empty
  * @param user who asks; empty without authentication
  */
-@API(status = API.Status.INTERNAL)
 public record OverrideChange(InstanceOverride set, Set<Part> ended, String reason, String user) {
     public static final OverrideChange NONE = new OverrideChange(InstanceOverride.NONE, Set.of(), "", "");
 

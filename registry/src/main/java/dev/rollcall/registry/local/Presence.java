@@ -17,7 +17,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +25,6 @@ import org.slf4j.LoggerFactory;
  * Keeps the {@link AgentRecord} of this agent in the store. It shares the lease of the instances with the default TTL, and is
  * written only when it changes, so an agent with such an instance makes no further call at rest. Thread-safe.
  */
-@API(status = API.Status.INTERNAL)
 public final class Presence {
     private static final Logger LOG = LoggerFactory.getLogger(Presence.class);
     private static final long FIRST_DELAY_MS = 200;

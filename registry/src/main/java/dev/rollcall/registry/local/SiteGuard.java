@@ -8,7 +8,6 @@ import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
 import java.util.List;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,7 +16,6 @@ import org.slf4j.LoggerFactory;
  * Refuses registrations while the cluster has a name other than the datacenter that this agent was given. It reads the name
  * itself, because the table may be stale or still loading. The public methods are thread-safe.
  */
-@API(status = API.Status.INTERNAL)
 public final class SiteGuard {
     private static final Logger LOG = LoggerFactory.getLogger(SiteGuard.class);
     private static final long RETRY_MS = 3_000;

@@ -1,6 +1,5 @@
 package dev.rollcall.agent.call;
 
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,7 +7,6 @@ import org.jspecify.annotations.Nullable;
  * large response, and then completes the call with an empty message. The caller closes it when the call has ended, in
  * any way. Confined to the event loop of the call.
  */
-@API(status = API.Status.INTERNAL)
 public final class PartsReceiver {
     private @Nullable ResponseParts parts;
     private boolean closed;

@@ -1,10 +1,8 @@
 package dev.rollcall.agent.call;
 
 import io.vertx.core.Future;
-import org.apiguardian.api.API;
 
 /** A large response message that is produced as its receiver reads it. Confined to the event loop of its call. */
-@API(status = API.Status.INTERNAL)
 public interface ResponseParts {
     /** Size of the whole message. */
     int size();

@@ -2,10 +2,8 @@ package dev.rollcall.agent.client;
 
 import dev.rollcall.agent.call.Backend;
 import io.vertx.core.Future;
-import org.apiguardian.api.API;
 
 /** Decides whether a new connection may carry calls, because another store may have taken over an address. */
-@API(status = API.Status.INTERNAL)
 public interface Admission {
     /**
      * Checks a connection. Calls wait for the result; if it is a failure, they use another endpoint.

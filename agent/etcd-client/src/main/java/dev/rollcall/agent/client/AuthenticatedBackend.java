@@ -17,7 +17,6 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,13 +74,11 @@ public final class AuthenticatedBackend implements Backend {
     }
 
     /** Returns a backend for a few calls to another endpoint, which shares the token of this one. */
-    @API(status = API.Status.INTERNAL)
     public Backend via(Backend other) {
         return new AuthenticatedBackend(other, this);
     }
 
     /** Returns the token of the last login; null before the first. */
-    @API(status = API.Status.INTERNAL)
     public @Nullable String token() {
         return token.get();
     }
@@ -186,7 +183,6 @@ public final class AuthenticatedBackend implements Backend {
     }
 
     /** Whether a new token can resolve the refusal of a stream or a watch. That of a watch has no code, only this text. */
-    @API(status = API.Status.INTERNAL)
     public static boolean needsLogin(String reason) {
         return LOGIN_REQUIRED.stream().map(EtcdError::text).anyMatch(reason::endsWith);
     }

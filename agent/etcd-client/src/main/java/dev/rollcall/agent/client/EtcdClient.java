@@ -46,7 +46,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -163,13 +162,11 @@ public final class EtcdClient implements Backend {
                         : Future.failedFuture(cause));
     }
 
-    @API(status = API.Status.INTERNAL)
     public Future<TxnResponse> txn(TxnRequest request) {
         return call(EtcdMethod.TXN, request, TxnResponse.parser());
     }
 
     /** Reads the remaining time of a lease, which is -1 for an unknown one, and optionally its keys. */
-    @API(status = API.Status.INTERNAL)
     public Future<LeaseTimeToLiveResponse> timeToLive(long leaseId, boolean withKeys) {
         var request = LeaseTimeToLiveRequest.newBuilder().setID(leaseId).setKeys(withKeys);
         return call(EtcdMethod.LEASE_TIME_TO_LIVE, request.build(), LeaseTimeToLiveResponse.parser());
@@ -216,7 +213,6 @@ public final class EtcdClient implements Backend {
      *
      * @param listener receives the milliseconds since the request
      */
-    @API(status = API.Status.INTERNAL)
     public void onMemberCurrent(LongConsumer listener) {
         keepAlive.onCurrent(listener);
     }
@@ -266,7 +262,6 @@ public final class EtcdClient implements Backend {
      * Asks for {@link PrivateField#ADMISSION}. The listener gets an empty list of events when it is granted. It has a stream of its own,
      * because older versions of etcd stop serving a stream after they have denied a watch.
      */
-    @API(status = API.Status.INTERNAL)
     public KeySource.Watch askForAdmission(WatchListener listener) {
         ClientWatchStream watch = new ClientWatchStream(listener, 1);
         CallContext withLeader = CallContext.internal(true, 0);
@@ -277,7 +272,6 @@ public final class EtcdClient implements Backend {
     }
 
     /** Makes later watches ask for {@link PrivateField#AGENT_MISSING}. The listener gets keys, and whether their agent is missing. */
-    @API(status = API.Status.INTERNAL)
     public void onMissingAgents(BiConsumer<List<String>, Boolean> listener) {
         onMissingAgents = listener;
     }
@@ -357,7 +351,6 @@ public final class EtcdClient implements Backend {
     }
 
     /** Returns the event loop of this client. */
-    @API(status = API.Status.INTERNAL)
     public EventLoop loop() {
         return new ContextLoop(context);
     }

@@ -18,10 +18,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import org.apiguardian.api.API;
 
 /** A key range of an {@link EtcdClient} as the source of a mirror. */
-@API(status = API.Status.INTERNAL)
 public record EtcdSource(EtcdClient client, KeyRange range) implements KeySource<Event> {
     @Override
     public CompletionStage<Long> list(Consumer<List<Event>> pages) {

@@ -19,13 +19,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
-import org.apiguardian.api.API;
 
 /**
  * Sends the reads that an event loop requests together as one transaction. At its start and after an outage, an agent needs one for
  * each of its services. Thread-safe.
  */
-@API(status = API.Status.INTERNAL)
 public final class RangeBatches {
     /** Half of the operations that a store permits by default. */
     private static final int MAX_READS = 64;

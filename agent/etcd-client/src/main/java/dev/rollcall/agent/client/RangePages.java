@@ -15,10 +15,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.apiguardian.api.API;
 
 /** Reads a key range in pages, all at the revision of the first one. The size of a page decides how many keys the next has. */
-@API(status = API.Status.INTERNAL)
 public final class RangePages {
     private static final int MAX_PAGE_KEYS = 1_000;
 

@@ -12,11 +12,9 @@ import dev.rollcall.storage.api.RangeResponse;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Consumer;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /** Reads pages of a key range, with fewer keys if their values are too large. */
-@API(status = API.Status.INTERNAL)
 public final class RangeScan {
     private static final int FIRST_PAGE_KEYS = 256;
     private static final int MAX_PAGE_KEYS = 1_000;

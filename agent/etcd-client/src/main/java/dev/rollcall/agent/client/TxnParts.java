@@ -7,10 +7,8 @@ import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
-import org.apiguardian.api.API;
 
 /** Creates the conditions and operations of transactions. */
-@API(status = API.Status.INTERNAL)
 public final class TxnParts {
     private TxnParts() {}
 

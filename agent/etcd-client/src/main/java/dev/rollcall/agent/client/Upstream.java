@@ -26,7 +26,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -138,7 +137,6 @@ public final class Upstream implements Backend {
     }
 
     /** Makes each new connection pass a check before it is used. Call it before {@link #fork} and the first call. */
-    @API(status = API.Status.INTERNAL)
     public synchronized void admitBy(Admission check) {
         admission = check;
         clients.values().forEach(client -> client.admitBy(check));
@@ -150,7 +148,6 @@ public final class Upstream implements Backend {
      * @param endsCalls whether the members themselves end each call that they cannot serve. The calls of this process then wait for a
      *     late response
      */
-    @API(status = API.Status.INTERNAL)
     public void adaptTo(Crowd crowd, boolean endsCalls) {
         set.adaptTo(crowd);
         patient = endsCalls;
@@ -158,13 +155,11 @@ public final class Upstream implements Backend {
 
     /** @deprecated use {@link #adaptTo}; the time counts as an estimate of the number of agents */
     @Deprecated(since = "0.5.0")
-    @API(status = API.Status.INTERNAL)
     public void spreadReturnOver(long ms) {
         set.adaptTo(new Crowd(ms / Crowd.JITTER_MS_PER_AGENT));
     }
 
     /** Closes the admitted connections to an endpoint, also those of forks. */
-    @API(status = API.Status.INTERNAL)
     public void checkAgain(Endpoint endpoint) {
         EndpointClient client = clients.get(endpoint);
         if (client != null) {
@@ -174,13 +169,11 @@ public final class Upstream implements Backend {
     }
 
     /** Like {@link #to}, but unary calls need no admission. */
-    @API(status = API.Status.INTERNAL)
     public Backend unchecked(Endpoint endpoint) {
         return client(endpoint).unchecked();
     }
 
     /** Closes the connection to an endpoint if it is neither preferred nor in use. */
-    @API(status = API.Status.INTERNAL)
     public void release(Endpoint endpoint) {
         EndpointClient client = clients.get(endpoint);
         if (client != null && client != set.current() && !client.isBusy()) {
@@ -278,7 +271,6 @@ public final class Upstream implements Backend {
     }
 
     /** Whether a program accepted the last connection to an endpoint, but did not speak HTTP/2. */
-    @API(status = API.Status.INTERNAL)
     public boolean failedHandshake(Endpoint endpoint) {
         return client(endpoint).failedHandshake();
     }

@@ -3,8 +3,6 @@
  * CallHandler}.
  */
 @NullMarked
-@API(status = API.Status.INTERNAL)
 package dev.rollcall.agent.grpc;
 
-import org.apiguardian.api.API;
 import org.jspecify.annotations.NullMarked;

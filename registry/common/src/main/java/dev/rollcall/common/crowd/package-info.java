@@ -1,7 +1,5 @@
 /** Paces many agents: the formulas of their number, a voter's queue, an agent's place in it, and the leader's wait. */
 @NullMarked
-@API(status = API.Status.INTERNAL)
 package dev.rollcall.common.crowd;
 
-import org.apiguardian.api.API;
 import org.jspecify.annotations.NullMarked;

@@ -2,7 +2,6 @@ package dev.rollcall.registry.check;
 
 import dev.rollcall.common.text.PlainText;
 import java.util.stream.Collectors;
-import org.apiguardian.api.API;
 
 /**
  * Result of one probe.
@@ -77,7 +76,6 @@ public record CheckResult(Outcome outcome, String output) {
     }
 
     /** Returns the first line of the output, for log lines and the instance record. */
-    @API(status = API.Status.INTERNAL)
     public String summary() {
         int end = output.indexOf('\n');
         return truncated(end < 0 ? output : output.substring(0, end).strip(), MAX_SUMMARY);

@@ -22,7 +22,6 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,7 +79,6 @@ public final class HealthChecks {
     }
 
     /** @param keepTraffic the initial statuses with which a new check of a healthy instance is passing instead */
-    @API(status = API.Status.INTERNAL)
     public void define(String newInstance, List<CheckDefinition> definitions, Set<Status> keepTraffic) {
         List<HealthCheck> ended = new ArrayList<>(checks);
         Map<String, HealthCheck> continued = takeContinued(ended, definitions, !instance.equals(newInstance));
@@ -166,7 +164,6 @@ public final class HealthChecks {
     }
 
     /** Makes all checks without a tag critical, because the process of the instance has ended. */
-    @API(status = API.Status.INTERNAL)
     public void crash() {
         ofStatus().forEach(HealthCheck::crash);
         onStatus.run();
@@ -176,37 +173,31 @@ public final class HealthChecks {
      * A process has registered or connected. If a check is critical and was refused since its last pass, that process is a new one. The
      * check then runs like that of a new instance for a minute: at least every second, and its first pass counts. No status changes.
      */
-    @API(status = API.Status.INTERNAL)
     public void processAnnounced() {
         ofStatus().forEach(HealthCheck::processAnnounced);
     }
 
     /** Whether each check allows traffic because of a result, and not only by its initial status. */
-    @API(status = API.Status.INTERNAL)
     public boolean havePassed() {
         return ofStatus().allMatch(HealthCheck::hasPassed);
     }
 
     /** Whether a check is critical because it has never passed, or because its status is fixed. */
-    @API(status = API.Status.INTERNAL)
     public boolean isHeldBack() {
         return ofStatus().anyMatch(HealthCheck::isHeldBack);
     }
 
     /** Whether an HTTP or gRPC check is critical although its server has not refused the connection. */
-    @API(status = API.Status.INTERNAL)
     public boolean failWithOpenPort() {
         return ofStatus().anyMatch(HealthCheck::failsWithOpenPort);
     }
 
     /** Whether the process has crashed, or this endpoint has refused a check that has not passed since. */
-    @API(status = API.Status.INTERNAL)
     public boolean foundClosed(HostPort endpoint) {
         return ofStatus().anyMatch(check -> check.hasCrashed() || check.wasRefusedBy(endpoint));
     }
 
     /** Returns the state of the TTL checks for {@link #resume}, by check id. */
-    @API(status = API.Status.INTERNAL)
     public Map<String, ReportedStatus> reported() {
         Map<String, ReportedStatus> reported = new TreeMap<>();
         for (HealthCheck check : checks) {
@@ -222,7 +213,6 @@ public final class HealthChecks {
      * Continues the checks of an earlier run of the agent, before {@link #start}. TTL checks keep their status for the rest
      * of their TTL: the service does not know of the restart, and its next report can be a whole TTL away.
      */
-    @API(status = API.Status.INTERNAL)
     public void resume(Map<String, ReportedStatus> reported) {
         for (HealthCheck check : checks) {
             check.resume();
@@ -250,13 +240,11 @@ public final class HealthChecks {
     }
 
     /** Gives each TTL check its whole TTL, and keeps its status. */
-    @API(status = API.Status.INTERNAL)
     public void restartTtls() {
         checks.forEach(HealthCheck::restartTtl);
     }
 
     /** Continues the probes of another agent: a status changes only after as many results as if that agent had gone on. */
-    @API(status = API.Status.INTERNAL)
     public void takeOver(List<CheckSummary> stored) {
         for (HealthCheck check : ofStatus().toList()) {
             stored.stream()
@@ -266,7 +254,6 @@ public final class HealthChecks {
     }
 
     /** Keeps the tags that the record of an earlier run or checker has, until the first result of their probes. */
-    @API(status = API.Status.INTERNAL)
     public void takeOverTags(Predicate<String> stored) {
         checks.stream()
                 .filter(check -> check.definition().setsTag()
@@ -275,7 +262,6 @@ public final class HealthChecks {
     }
 
     /** Whether all checks with this tag pass. */
-    @API(status = API.Status.INTERNAL)
     public boolean passes(String tag) {
         return checks.stream()
                 .filter(check -> check.definition().tag().equalsIgnoreCase(tag))
@@ -287,7 +273,6 @@ public final class HealthChecks {
     }
 
     /** Lets the first result of each probe decide, for an instance that is not new but whose last status is unknown. */
-    @API(status = API.Status.INTERNAL)
     public void endStart() {
         checks.forEach(HealthCheck::endStart);
     }
@@ -315,7 +300,6 @@ public final class HealthChecks {
     }
 
     /** Like {@link #failed}, except for a TTL that has ended because the agent was stopped. The service then has one more TTL to report. */
-    @API(status = API.Status.INTERNAL)
     public boolean failedByService() {
         return ofStatus().anyMatch(HealthCheck::failedByService);
     }
@@ -327,7 +311,6 @@ public final class HealthChecks {
     }
 
     /** Returns the worst of some statuses of checks; passing if there is none. */
-    @API(status = API.Status.INTERNAL)
     public static Status worst(List<Status> statuses) {
         for (Status status : WORST_FIRST) {
             if (statuses.contains(status)) {
@@ -371,13 +354,11 @@ public final class HealthChecks {
     }
 
     /** Like {@link #summaries}, but a check without a name is not named after its target. */
-    @API(status = API.Status.INTERNAL)
     public List<CheckSummary> summariesWithoutTargets() {
         return ofStatus().map(check -> check.summary(false)).toList();
     }
 
     /** Like {@link #reason}, but without the target and the output. */
-    @API(status = API.Status.INTERNAL)
     public String reasonWithoutOutput() {
         String verdict = status() == Status.WARNING ? "warns" : "does not pass";
         return cause().map(check -> check.hasCrashed()
@@ -387,7 +368,6 @@ public final class HealthChecks {
     }
 
     /** Like {@link #summaries}, for the checks of a node. */
-    @API(status = API.Status.INTERNAL)
     public List<NodeState.Check> ofNode(boolean withOutputs) {
         return checks.stream().map(check -> check.ofNode(withOutputs)).toList();
     }

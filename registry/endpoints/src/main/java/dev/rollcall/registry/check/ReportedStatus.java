@@ -1,7 +1,6 @@
 package dev.rollcall.registry.check;
 
 import dev.rollcall.registry.model.Status;
-import org.apiguardian.api.API;
 
 /**
  * The state of a TTL check that outlasts a restart of the agent.
@@ -10,5 +9,4 @@ import org.apiguardian.api.API;
  * @param output first line of the last output
  * @param atMs when the TTL was last started, in milliseconds since 1970
  */
-@API(status = API.Status.INTERNAL)
 public record ReportedStatus(Status status, String output, long atMs) {}

@@ -10,7 +10,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
-import org.apiguardian.api.API;
 
 /**
  * Runs tasks on one Vert.x event loop. State that is only accessed from these tasks needs no lock. {@link #run} and
@@ -28,7 +27,6 @@ public final class EventLoopExecutor implements EventLoop {
     }
 
     /** Uses another thread, clock and randomness, for example those of a simulation. */
-    @API(status = API.Status.INTERNAL)
     public EventLoopExecutor(Vertx vertx, Scheduler scheduler) {
         this.vertx = vertx;
         this.scheduler = scheduler;
@@ -41,7 +39,6 @@ public final class EventLoopExecutor implements EventLoop {
     }
 
     /** Returns the monotonic time in milliseconds. Thread-safe. */
-    @API(status = API.Status.INTERNAL)
     public long monotonicMs() {
         return nanoTime() / 1_000_000;
     }
@@ -113,13 +110,11 @@ public final class EventLoopExecutor implements EventLoop {
     }
 
     /** Like {@link #withTimeout}, with the time that one call of the store may take. */
-    @API(status = API.Status.INTERNAL)
     public <T> Future<T> timed(Future<T> call) {
         return withTimeout(CALL_TIMEOUT_MS, call);
     }
 
     /** Like {@link #timed(Future)}, for a call that would have to be repeated after a timeout. */
-    @API(status = API.Status.INTERNAL)
     public <T> Future<T> timed(Pacing pacing, Future<T> call) {
         return withTimeout(pacing.timeoutMs(CALL_TIMEOUT_MS), call);
     }

@@ -4,13 +4,11 @@ import dev.rollcall.common.store.EventLoop;
 import io.vertx.core.Future;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
-import org.apiguardian.api.API;
 
 /**
  * The thread, clocks and randomness behind an {@link EventLoopExecutor}. Discovery takes them from nowhere else, so that
  * a simulation can run it from a seed.
  */
-@API(status = API.Status.INTERNAL)
 public interface Scheduler extends EventLoop {
     /** Runs a task that may block on another thread. */
     <T> Future<T> blocking(Callable<T> task);

@@ -2,14 +2,12 @@ package dev.rollcall.registry.port;
 
 import io.vertx.core.Future;
 import java.util.function.Supplier;
-import org.apiguardian.api.API;
 
 /**
  * Repeats a change that reads keys, and then writes on condition that they are unchanged.
  *
  * @param contended creates the error for a change whose attempts have all met a conflict
  */
-@API(status = API.Status.INTERNAL)
 public record CompareAndRetry(int maxAttempts, Supplier<? extends RuntimeException> contended) {
     private static final class Conflict extends RuntimeException {
         Conflict() {

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import org.apiguardian.api.API;
 
 /**
  * The operations of a replicated key-value store that discovery needs. All are linearizable except {@link #listStale}.
@@ -119,7 +118,6 @@ public interface KeyValue {
      * @param revision store revision up to which the digest includes all changes
      * @param digest the sum of {@link #digestOf} for all keys of the lease
      */
-    @API(status = API.Status.INTERNAL)
     record LeaseState(long storeId, long revision, long digest) {
         public static long digestOf(long modRevision) {
             return modRevision * modRevision * modRevision;
@@ -209,7 +207,6 @@ public interface KeyValue {
     Future<Grant> grant(long ttlSeconds);
 
     /** Like {@link #grant}, for a lease that any agent may renew, so that the end of this one says nothing about its holder. */
-    @API(status = API.Status.INTERNAL)
     default Future<Grant> grantForClient(long ttlSeconds) {
         return grant(ttlSeconds);
     }
@@ -237,13 +234,11 @@ public interface KeyValue {
     Watch watch(String prefix, long fromRevision, WatchHandler handler);
 
     /** Optional, together with {@link #watchLease}. Without them, an agent watches the keys of each of its instances. */
-    @API(status = API.Status.INTERNAL)
     default Future<LeaseState> leaseState(long leaseId) {
         return unimplemented("leaseState");
     }
 
     /** Watches the changes of keys that have this lease before or after the change. Called only after {@link #leaseState} has succeeded. */
-    @API(status = API.Status.INTERNAL)
     default Watch watchLease(long leaseId, long fromRevision, WatchHandler handler) {
         throw new UnsupportedOperationException(getClass().getName() + " implements leaseState, but not watchLease");
     }
@@ -259,7 +254,6 @@ public interface KeyValue {
     }
 
     /** Returns when this client may catch up, and how many others there are. */
-    @API(status = API.Status.INTERNAL)
     default Pacing pacing() {
         return new Pacing() {
             @Override
@@ -280,7 +274,6 @@ public interface KeyValue {
      * Sets the listener of the store's notices about agents. It gets keys of instances that this client watches, and whether their agent is
      * missing or has returned. Call it before the first watch. A store without such notices never calls it.
      */
-    @API(status = API.Status.INTERNAL)
     default void onMissingAgents(BiConsumer<List<String>, Boolean> listener) {}
 
     private <T> Future<T> unimplemented(String method) {

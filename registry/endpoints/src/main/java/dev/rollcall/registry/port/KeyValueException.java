@@ -2,7 +2,6 @@ package dev.rollcall.registry.port;
 
 import dev.rollcall.net.GrpcStatus;
 import java.util.concurrent.TimeoutException;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /** Thrown if the store rejects or cannot serve a call of {@link KeyValue}. */
@@ -49,7 +48,6 @@ public final class KeyValueException extends RuntimeException {
     }
 
     /** Whether a call has failed because the store was unavailable or did not respond, so that its outcome is unknown. */
-    @API(status = API.Status.INTERNAL)
     public static boolean isOutage(Throwable cause) {
         return cause instanceof TimeoutException
                 || (cause instanceof KeyValueException error

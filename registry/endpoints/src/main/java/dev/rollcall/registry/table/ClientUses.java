@@ -7,7 +7,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.apiguardian.api.API;
 
 /**
  * The services that the clients of this agent have looked up or followed in the last hour. Thread-safe.
@@ -17,7 +16,6 @@ import org.apiguardian.api.API;
  *
  * <p>These clients take a list of all services for complete. After a request for one, the saved lists have all services that fit.
  */
-@API(status = API.Status.INTERNAL)
 public final class ClientUses {
     private static final long KEPT_MS = 3_600_000;
     private static final int MAX_NAMES = 2_000;

@@ -9,12 +9,10 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.apiguardian.api.API;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Tells operators where the lists of this agent differ from the store: one log line for each change, and numbers for metrics. */
-@API(status = API.Status.INTERNAL)
 public final class DoubtReport {
 
     private static final Logger LOG = LoggerFactory.getLogger(DoubtReport.class);

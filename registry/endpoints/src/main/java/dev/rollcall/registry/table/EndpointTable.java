@@ -34,7 +34,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,14 +98,12 @@ public final class EndpointTable implements Lookup {
     }
 
     /** Creates a protected table with the given loop and probes, for example those of a simulation. */
-    @API(status = API.Status.INTERNAL)
     public static EndpointTable withProtection(
             EventLoopExecutor loop, KeyValue store, Function<EventLoopExecutor, Probes> newProbes) {
         return new EndpointTable(loop, store, newProbes, Prober.INTERVAL_MS);
     }
 
     /** Creates a table with the protection of an agent's configuration. */
-    @API(status = API.Status.INTERNAL)
     public static EndpointTable of(
             Protection mode, EventLoopExecutor loop, KeyValue store, Function<EventLoopExecutor, Probes> newProbes) {
         EndpointTable table =
@@ -146,19 +143,16 @@ public final class EndpointTable implements Lookup {
         return held && !sites.awaitsCopies(snapshot.view(topic)) ? snapshot.service(topic) : null;
     }
 
-    @API(status = API.Status.INTERNAL)
     public Sites sites() {
         return sites;
     }
 
     @Override
-    @API(status = API.Status.INTERNAL)
     public Lookup site(String name) {
         return name.isEmpty() ? this : sites.lookup(name);
     }
 
     @Override
-    @API(status = API.Status.INTERNAL)
     public SiteDirectory directory() {
         return lists.directory();
     }
@@ -169,7 +163,6 @@ public final class EndpointTable implements Lookup {
      * @param adapter gets the value of each record with its instance, and returns what the table holds
      * @param listener receives the changed services on the table's loop, in the same task that has changed them
      */
-    @API(status = API.Status.INTERNAL)
     public void ofSite(String site, BiFunction<String, Instance, Instance> adapter, Consumer<Set<String>> listener) {
         sites.close();
         protection.ofSite(site);
@@ -178,7 +171,6 @@ public final class EndpointTable implements Lookup {
     }
 
     /** Changes the limit of a running table, on its loop. */
-    @API(status = API.Status.INTERNAL)
     public void resize(long maxBytes) {
         boolean shrinks = maxBytes < lists.maxBytes();
         lists.setMaxBytes(maxBytes);
@@ -256,7 +248,6 @@ public final class EndpointTable implements Lookup {
     }
 
     @Override
-    @API(status = API.Status.INTERNAL)
     public Future<Void> awaitStart() {
         if (!scope.expectsSaved() || startLookups.getAndUpdate(count -> Math.max(0, count - 1)) == 0) {
             return Lookup.super.awaitStart();
@@ -266,7 +257,6 @@ public final class EndpointTable implements Lookup {
     }
 
     /** Whether it serves {@link SavedLists}, and has all services that existed when the lists were saved. Thread-safe. */
-    @API(status = API.Status.INTERNAL)
     public boolean hasAllFromDisk() {
         return scope.hasAllFromDisk();
     }
@@ -299,13 +289,11 @@ public final class EndpointTable implements Lookup {
     }
 
     /** Returns the services that were passed to {@link #find} and {@link #subscribe}. */
-    @API(status = API.Status.INTERNAL)
     public ClientUses uses() {
         return uses;
     }
 
     /** Removes the services from {@link #uses} that were not used for an hour. Has to run every few minutes. */
-    @API(status = API.Status.INTERNAL)
     public Future<Void> expireUses() {
         return loop.call(() -> {
             Predicate<String> watched = name -> uses.watched().contains(name)
@@ -344,7 +332,6 @@ public final class EndpointTable implements Lookup {
      * Returns the version of all services, also if the table does not hold them: it then watches the store for some minutes.
      * Fails with {@link NotLoadedException}.
      */
-    @API(status = API.Status.INTERNAL)
     public Future<Version> versionOfAll() {
         return loop.call(() -> scope.indexOfAll(() -> snapshot().index())
                 .map(index -> new Version(snapshot().version().generation(), index, index)));
@@ -355,7 +342,6 @@ public final class EndpointTable implements Lookup {
      *
      * @param candidates selects the records that are worth decoding by their text
      */
-    @API(status = API.Status.INTERNAL)
     public InstancePages pages(Predicate<String> candidates) {
         return new InstancePages(loop.onCallersLoop(), store, candidates, lists.reader());
     }
@@ -383,7 +369,6 @@ public final class EndpointTable implements Lookup {
     }
 
     /** Whether the table is nearly full, and a larger service would give way to this one. Thread-safe. */
-    @API(status = API.Status.INTERNAL)
     public boolean makesRoomFor(String service) {
         BudgetShares.Largest other = model.usage().givingWay();
         return other != null && !other.includes(service);
@@ -422,7 +407,6 @@ public final class EndpointTable implements Lookup {
     }
 
     @Override
-    @API(status = API.Status.INTERNAL)
     public Freshness freshness() {
         return scope.freshness();
     }
@@ -577,7 +561,6 @@ public final class EndpointTable implements Lookup {
     }
 
     /** Like {@link #restoreLosses}, on the table's loop, and also for a service with endpoints. */
-    @API(status = API.Status.INTERNAL)
     public void addLosses(String service, Map<Instance, Long> lost) {
         suspects.add(service, lost);
     }
@@ -587,7 +570,6 @@ public final class EndpointTable implements Lookup {
      *
      * @param written whether the store has them, so that they only replace those of an earlier call
      */
-    @API(status = API.Status.INTERNAL)
     public void overrule(Instance latest, boolean written) {
         loop.run(() -> {
             if (model.corrections.unconfirmed().overrule(latest, written)) {
@@ -601,18 +583,15 @@ public final class EndpointTable implements Lookup {
     }
 
     /** Sets the instances whose guessed address leads to another container on this host. The table's loop runs the test. */
-    @API(status = API.Status.INTERNAL)
     public void setHidden(Predicate<Instance> instances) {
         loop.run(() -> review.setHidden(instances));
     }
 
-    @API(status = API.Status.INTERNAL)
     public DoubtReport doubts() {
         return review.report;
     }
 
     /** Returns how many failing instances get traffic under a rule. Thread-safe. */
-    @API(status = API.Status.INTERNAL)
     public long keptInstances() {
         return snapshot().views().stream().mapToLong(ServiceView::kept).sum();
     }
@@ -623,19 +602,16 @@ public final class EndpointTable implements Lookup {
     }
 
     /** Returns an estimate of the number of agents, which paces the probes. Thread-safe. */
-    @API(status = API.Status.INTERNAL)
     public long fleetSize() {
         return Math.max(assumedFleetSize, store.pacing().crowd().agents());
     }
 
     /** Sets the {@link #fleetSize} for as long as the store does not tell it. Thread-safe. */
-    @API(status = API.Status.INTERNAL)
     public void assumeFleetSize(long agents) {
         assumedFleetSize = agents;
     }
 
     /** Ends the probes of unconfirmed endpoints for good, in a benchmark that runs thousands of agents on one host. */
-    @API(status = API.Status.INTERNAL)
     public void stopProbing() {
         loop.run(review::close);
     }

@@ -17,13 +17,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
-import org.apiguardian.api.API;
 
 /**
  * Reads all instances from the store page by page, at one revision and in the order of their keys. A service can continue on the
  * next page. The store knows no suspects. For one caller at a time, on any event loop.
  */
-@API(status = API.Status.INTERNAL)
 public final class InstancePages {
     private static final int PAGE_KEYS = 1_000;
     private static final long CALL_TIMEOUT_MS = 10_000;

@@ -6,11 +6,9 @@ import dev.rollcall.registry.table.records.Freshness;
 import dev.rollcall.registry.table.records.NotLoadedException;
 import io.vertx.core.Future;
 import java.util.Comparator;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /** Answers for one service, from memory. DNS, xDS, event streams and blocking queries of a service use nothing else. Thread-safe. */
-@API(status = API.Status.INTERNAL)
 public interface Lookup {
     /**
      * Returns a service. The result is complete at once if the service is in memory, but callers must be able to wait for its

@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,7 +38,6 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Confined to the table's loop, except for the public methods.
  */
-@API(status = API.Status.INTERNAL)
 public final class SavedLists {
     /** Outlasts a weekend. The addresses of older lists may well belong to other services. */
     static final Duration MAX_AGE = Duration.ofDays(3);

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +49,6 @@ public record ServiceView(
      * @param tags see {@link dev.rollcall.registry.model.Failover#tags}
      * @param subset what the view was selected with; null for the whole service
      */
-    @API(status = API.Status.INTERNAL)
     public record Reserve(
             List<ServiceView> sites,
             List<String> tags,
@@ -110,7 +108,6 @@ public record ServiceView(
     }
 
     /** Returns the subset and the port of a target; always the same object for the plain name of the service. */
-    @API(status = API.Status.INTERNAL)
     public ServiceView select(Target target) {
         ServiceView all = target.staysAtItsSite() ? this : routed(target.tags());
         if (!target.isWhole()) {
@@ -120,7 +117,6 @@ public record ServiceView(
     }
 
     /** Returns the endpoints that a gateway may try when those of this view fail: the usable ones of the next site of the rule. */
-    @API(status = API.Status.INTERNAL)
     public ServiceView standby() {
         Target target = Objects.requireNonNullElseGet(reserve.subset, () -> Target.of(name));
         return of(name, index, Ranks.standby(list(), listsOf(reserve.sites), target));
@@ -132,7 +128,6 @@ public record ServiceView(
     }
 
     /** Returns the list from which these tags select. It includes other sites only if the rule names all of them. */
-    @API(status = API.Status.INTERNAL)
     public ServiceView routed(List<String> tags) {
         ServiceView widest = tags.isEmpty() ? routed() : this;
         for (String tag : tags) {
@@ -185,13 +180,11 @@ public record ServiceView(
     }
 
     /** Returns the view as an agent would list it that has these copies, and has not failed over before. */
-    @API(status = API.Status.INTERNAL)
     public ServiceView failingOver(Failover rule, Map<String, ServiceView> copiesBySite) {
         return of(name, index, Ranks.of(list(), rule, listsOf(copiesBySite), Set.of()), rule, copiesBySite);
     }
 
     /** Returns the best rank that these instances of one site have in a list. */
-    @API(status = API.Status.INTERNAL)
     public Rank rankIn(ServiceView local, List<String> tags) {
         return Ranks.rankOf(list(), local.list(), tags);
     }

@@ -31,7 +31,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,7 +39,6 @@ import org.slf4j.LoggerFactory;
  * The other sites of a table. The copies of each are a table of their own on the same loop, so no site takes the memory of
  * another, or of the local instances. All of them read the local store. The public methods are thread-safe.
  */
-@API(status = API.Status.INTERNAL)
 public final class Sites {
     private static final Logger LOG = LoggerFactory.getLogger(Sites.class);
     private static final long TICK_MS = 1_000;

@@ -2,13 +2,11 @@ package dev.rollcall.registry.table;
 
 import java.lang.ref.SoftReference;
 import java.util.function.Function;
-import org.apiguardian.api.API;
 
 /**
  * An index of all services that is built on the first query of each snapshot. The snapshot keeps it, softly referenced, so that
  * it ends with the snapshot. Thread-safe.
  */
-@API(status = API.Status.INTERNAL)
 public final class SnapshotIndex<T> {
     private final Function<TableSnapshot, T> builder;
 

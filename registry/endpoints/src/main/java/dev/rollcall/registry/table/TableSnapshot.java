@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import org.apiguardian.api.API;
 import org.pcollections.TreePMap;
 
 /** Immutable content of the endpoint table at one revision. */
@@ -102,7 +101,6 @@ public final class TableSnapshot {
     }
 
     /** Returns the services that have a rule of failover of their own, or that fail over now. */
-    @API(status = API.Status.INTERNAL)
     public List<ServiceView> withFailover() {
         return views.values().stream()
                 .filter(view ->
@@ -111,7 +109,6 @@ public final class TableSnapshot {
     }
 
     /** Returns the services that have rules, with or without instances, sorted by name. */
-    @API(status = API.Status.INTERNAL)
     public List<ServiceView> withRules() {
         return views.values().stream()
                 .filter(view -> !view.rules().isEmpty() && !view.name().equals(StoredLists.DIRECTORY))
@@ -144,7 +141,6 @@ public final class TableSnapshot {
     }
 
     /** Returns the first services of which instances are missing. */
-    @API(status = API.Status.INTERNAL)
     public List<String> incompleteServices() {
         return List.copyOf(omissions.services());
     }

@@ -15,7 +15,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  * first one whose service has instances applies, so a registered name keeps its meaning, except after {@link #ownersFirst}.
  * Thread-safe.
  */
-@API(status = API.Status.INTERNAL)
 public final class Targets {
     /** All APIs share the subsets and their limit. */
     public static final Targets OF_PROCESS =

@@ -3,8 +3,6 @@
  * three stages: {@code records}, {@code corrections} and {@code ranks}.
  */
 @NullMarked
-@API(status = API.Status.STABLE)
 package dev.rollcall.registry.table;
 
-import org.apiguardian.api.API;
 import org.jspecify.annotations.NullMarked;

@@ -3,7 +3,6 @@ package dev.rollcall.registry.model;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,7 +10,6 @@ import org.jspecify.annotations.Nullable;
  * service, if it has more than an eighth. Otherwise it is a family: services with a common prefix that have more than half together,
  * because one user can own any number of them. Confined to one thread.
  */
-@API(status = API.Status.INTERNAL)
 public final class BudgetShares {
     /** Unrelated services share shorter prefixes. */
     private static final int MIN_PREFIX = 3;

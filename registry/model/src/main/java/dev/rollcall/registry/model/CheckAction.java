@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +45,6 @@ public sealed interface CheckAction {
     }
 
     /** Returns the host that the check connects to; null if it opens no connection. */
-    @API(status = API.Status.INTERNAL)
     default @Nullable String host() {
         return null;
     }
@@ -281,7 +279,6 @@ public sealed interface CheckAction {
          * Creates a command with the meaning that it has in Consul, where exit code 1 is a warning. The exception is {@code docker
          * exec}, also behind {@code sudo} or in a script, because it exits with 1 if its container has stopped.
          */
-        @API(status = API.Status.INTERNAL)
         public static Command ofConsul(List<String> args) {
             boolean entersContainer = new Command(args)
                     .args().stream()

@@ -4,7 +4,6 @@ import static dev.rollcall.registry.model.Validation.checkLength;
 import static dev.rollcall.registry.model.Validation.checkRange;
 
 import java.time.Duration;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -180,7 +179,6 @@ public record CheckDefinition(
     }
 
     /** Translates the name of {@link #isHeartbeatOfRun} to {@link CheckAction.Ttl#heartbeat}, for what 0.2.0 has sent or saved. */
-    @API(status = API.Status.INTERNAL)
     public CheckDefinition withHeartbeatByName() {
         return isHeartbeatOfRun() && action instanceof CheckAction.Ttl reports
                 ? toBuilder().action(new CheckAction.Ttl(reports.ttl(), true)).build()

@@ -4,10 +4,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.apiguardian.api.API;
 
 /** Applies the tags that checks decide, see {@link CheckDefinition#tag}. Neither a definition nor an override can set or remove them. */
-@API(status = API.Status.INTERNAL)
 public final class CheckTags {
     private CheckTags() {}
 

@@ -7,11 +7,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes service definitions, for the file of an agent and for the keys of external services. */
-@API(status = API.Status.INTERNAL)
 public final class DefinitionJson {
     /** Agents of 0.2.0 know {@link CheckAction.Fixed} as this TTL of an external service. */
     public static final CheckAction STORED_FIXED_STATUS = new CheckAction.Ttl(Duration.ofDays(3_650));

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import org.apiguardian.api.API;
 
 /**
  * When a service takes the endpoints of other sites.
@@ -38,7 +37,6 @@ public record Failover(List<String> to, int below, Duration returnAfter, List<St
     }
 
     /** Reads the result of {@link #encode}, or throws {@link InvalidServiceException}. */
-    @API(status = API.Status.INTERNAL)
     public static Failover decode(JsonReader json) {
         long seconds = json.number("returnAfterSeconds", OFF.returnAfter.toSeconds(), 0, MAX_RETURN_SECONDS);
         List<String> sites = json.require("to").texts("to");

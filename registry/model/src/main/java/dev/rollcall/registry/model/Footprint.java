@@ -3,13 +3,11 @@ package dev.rollcall.registry.model;
 import dev.rollcall.common.heap.HeapShares;
 import java.util.List;
 import java.util.Map;
-import org.apiguardian.api.API;
 
 /**
  * Estimates the heap memory of instances and registrations, and limits that of registrations. A text counts with at least its
  * size in JSON, so that the estimate also bounds responses and files.
  */
-@API(status = API.Status.INTERNAL)
 public final class Footprint {
     private static final int STRING_BYTES = 44;
     /** An instance with its details and its place in a table. */

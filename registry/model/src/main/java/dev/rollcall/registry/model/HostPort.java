@@ -7,7 +7,6 @@ import dev.rollcall.net.Authority;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.Optional;
-import org.apiguardian.api.API;
 
 /**
  * A validated host name or IP address and a port.
@@ -49,7 +48,6 @@ public record HostPort(String host, int port) {
     }
 
     /** Says why clients cannot use a host that {@link #requireHost} accepts. The text follows the name of an instance. */
-    @API(status = API.Status.INTERNAL)
     public static Optional<String> problemOf(String host) {
         InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
         if (host.contains(":") && !NetUtil.isValidIpV6Address(host)) {

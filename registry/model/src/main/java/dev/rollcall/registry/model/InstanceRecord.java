@@ -4,7 +4,6 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,13 +71,11 @@ public final class InstanceRecord {
     }
 
     /** Marks an encoded record as left by an agent that stops with a handover. */
-    @API(status = API.Status.INTERNAL)
     public static JsonObject handedOver(JsonObject record) {
         return record.put("handover", true);
     }
 
     /** Whether a stored record has that mark. No text in the record matches, because its quotes are escaped. */
-    @API(status = API.Status.INTERNAL)
     public static boolean isHandedOver(String record) {
         return record.contains("\"handover\":true");
     }

@@ -11,14 +11,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the fields of a JSON object by their types. A field that is missing or null has its default. For a value of another type,
  * each method throws an {@link InvalidServiceException} that names the field.
  */
-@API(status = API.Status.INTERNAL)
 public class JsonReader {
     private static final int MAX_QUOTED = 64;
 

@@ -1,9 +1,6 @@
 package dev.rollcall.registry.model;
 
-import org.apiguardian.api.API;
-
 /** Measures JSON without parsing or encoding it. As objects, short values take thirty times the memory of their text. */
-@API(status = API.Status.INTERNAL)
 public final class JsonSize {
     private static final int MAX_VALUES = 20_000;
     private static final int MAX_DEPTH = 64;

@@ -6,14 +6,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import org.apiguardian.api.API;
 
 /**
  * Decides which keys fit into a limit that several users share. The owner of a key is the service or the user in {@code
  * rollcall/<kind>/<owner>/..}, which the permissions of the store prove. Above the limit, the owner that {@link BudgetShares} names gives way, or else the new key. Confined to one
  * thread.
  */
-@API(status = API.Status.INTERNAL)
 public final class KeyBudget {
     private final long maxBytes;
     private final int maxKeys;

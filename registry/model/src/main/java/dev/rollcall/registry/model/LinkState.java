@@ -3,7 +3,6 @@ package dev.rollcall.registry.model;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Locale;
-import org.apiguardian.api.API;
 
 /**
  * What all agents know of the link to a site. Its importer writes it only when it changes.
@@ -12,7 +11,6 @@ import org.apiguardian.api.API;
  * @param problem why they are not current; empty if they are
  * @param incomplete the services of which instances are left out at the limit; {@link #ANY} if they are too many to name
  */
-@API(status = API.Status.INTERNAL)
 public record LinkState(Phase phase, long sinceMs, String problem, List<String> incomplete) {
     public static final String ANY = "*";
     public static final String NO_IMPORTER =

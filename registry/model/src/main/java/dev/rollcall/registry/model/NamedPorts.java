@@ -8,11 +8,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /** Validates the named ports of a service. The maps are immutable and keep their order. */
-@API(status = API.Status.INTERNAL)
 public final class NamedPorts {
     private static final int MAX = 32;
 

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import org.apiguardian.api.API;
 
 /**
  * The metadata and the checks of a host, which Consul calls a node. The record of each instance on it has a copy, so that the
@@ -18,7 +17,6 @@ import org.apiguardian.api.API;
  * @param id a UUID; empty to derive it from the name
  * @param taggedAddresses empty to derive them from the address
  */
-@API(status = API.Status.INTERNAL)
 public record NodeState(
         String id, Map<String, String> meta, Map<String, String> taggedAddresses, List<NodeState.Check> checks) {
     public static final NodeState NONE = new NodeState("", Map.of(), Map.of(), List.of());

@@ -1,10 +1,8 @@
 package dev.rollcall.registry.model;
 
 import java.util.List;
-import org.apiguardian.api.API;
 
 /** The order in which the instances of one list get traffic. Only the best rank that has instances gets any. */
-@API(status = API.Status.INTERNAL)
 public enum Rank {
     /** Healthy as far as this agent knows. The ranks between this one and {@link #NONE} are the last resort. */
     USABLE,

@@ -4,7 +4,6 @@ import dev.rollcall.common.text.Labels;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,7 +70,6 @@ public record ServiceAttributes(
                 "");
     }
 
-    @API(status = API.Status.INTERNAL)
     public ServiceAttributes withWarmUp(WarmUp newWarmUp) {
         return new ServiceAttributes(
                 name,
@@ -152,7 +150,6 @@ public record ServiceAttributes(
                 seenAs);
     }
 
-    @API(status = API.Status.INTERNAL)
     public ServiceAttributes withEurekaExtension(String json) {
         return new ServiceAttributes(
                 name,
@@ -201,7 +198,6 @@ public record ServiceAttributes(
                 seenAs);
     }
 
-    @API(status = API.Status.INTERNAL)
     public ServiceAttributes withSeenAs(String address) {
         return new ServiceAttributes(
                 name,
@@ -251,13 +247,11 @@ public record ServiceAttributes(
     }
 
     /** Returns all texts, for limits and estimates of memory. */
-    @API(status = API.Status.INTERNAL)
     public List<String> texts() {
         return List.of(name, id, consulExtension, eurekaExtension);
     }
 
     /** Replaces each of the {@link #texts}. */
-    @API(status = API.Status.INTERNAL)
     public ServiceAttributes mapTexts(UnaryOperator<String> change) {
         return equals(NONE)
                 ? NONE

@@ -16,7 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -199,7 +198,6 @@ public record ServiceDefinition(
      *
      * @throws InvalidServiceException if clients cannot use its address
      */
-    @API(status = API.Status.INTERNAL)
     public ServiceDefinition requireUsableAddress() {
         Optional.ofNullable(address)
                 .flatMap(HostPort::problemOf)

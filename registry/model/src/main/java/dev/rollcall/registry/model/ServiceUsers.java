@@ -5,7 +5,6 @@ import io.vertx.core.json.JsonObject;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
-import org.apiguardian.api.API;
 
 /**
  * How many agents use each service of a large cluster, so that they can pace their probes of it during an outage. All numbers are rounded
@@ -15,7 +14,6 @@ import org.apiguardian.api.API;
  * @param popular the users of the services that have the most
  * @param others the most users that any other service has
  */
-@API(status = API.Status.INTERNAL)
 public record ServiceUsers(long agents, Map<String, Long> popular, long others) {
     public static final ServiceUsers UNKNOWN = new ServiceUsers(0, Map.of(), 0);
 

@@ -5,10 +5,8 @@ import dev.rollcall.net.Authority;
 import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.apiguardian.api.API;
 
 /** The copies of another site's instances, which are instance records below {@code rollcall/sites/<site>/}. */
-@API(status = API.Status.INTERNAL)
 public final class SiteCopy {
     private SiteCopy() {}
 

@@ -12,7 +12,6 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  * @param marked whether it has the {@link #IN_USE_KEY}, which outlasts the last link
  * @param users how many agents of this site use each service
  */
-@API(status = API.Status.INTERNAL)
 public record SiteDirectory(
         String configured,
         String name,

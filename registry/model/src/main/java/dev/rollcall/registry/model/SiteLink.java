@@ -4,7 +4,6 @@ import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.apiguardian.api.API;
 
 /**
  * How to read another site. The addresses are stored with the secrets, so that no other user can have these sent elsewhere.
@@ -15,7 +14,6 @@ import org.apiguardian.api.API;
  * @param secrets {@code token}, or {@code user} and {@code password}; {@code cacert}, {@code cert} and {@code key} in PEM
  * @param forced whether the other cluster may have another name than the link
  */
-@API(status = API.Status.INTERNAL)
 public record SiteLink(
         List<String> join, List<String> services, Duration expireAfter, Map<String, String> secrets, boolean forced) {
     /** Only root and the voters can read below this prefix. */

@@ -6,7 +6,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It tries each scale, because a suitable one is often exact: 9,500 and 500 become 247 and 13.
  */
-@API(status = API.Status.INTERNAL)
 public final class SmallWeights {
     private static final int MAX = 256;
 

@@ -16,7 +16,6 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +32,6 @@ import org.jspecify.annotations.Nullable;
  * @param port the name or the number of a port; empty for the default port
  * @param site empty for this site, and for those that its rule of failover adds
  */
-@API(status = API.Status.INTERNAL)
 public record Target(
         String service, List<String> tags, List<String> zones, List<String> meta, String port, String site) {
     public static final List<String> PARAMETERS = List.of("tag", "zone", "meta", "port", "site");

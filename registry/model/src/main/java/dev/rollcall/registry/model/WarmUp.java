@@ -3,7 +3,6 @@ package dev.rollcall.registry.model;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.Optional;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,13 +45,11 @@ public record WarmUp(int seconds, int step, int fullWeight) {
         return Duration.ofSeconds(seconds);
     }
 
-    @API(status = API.Status.INTERNAL)
     public long stepMs() {
         return seconds * 1_000L / STEPS;
     }
 
     /** Returns why this warm-up cannot work as stated with a weight. */
-    @API(status = API.Status.INTERNAL)
     public Optional<String> problemWith(int weight) {
         return isSet() && weight < MIN_EXACT_WEIGHT
                 ? Optional.of("the weight " + weight + " is too small for the steps of a warm-up: give the instances of"
@@ -61,19 +58,16 @@ public record WarmUp(int seconds, int step, int fullWeight) {
     }
 
     /** Whether a warm-up has reduced the weight of an instance. */
-    @API(status = API.Status.INTERNAL)
     public static boolean reduces(Instance instance) {
         return of(instance).fullWeight > 0;
     }
 
     /** Returns the weight that an instance has without its warm-up. */
-    @API(status = API.Status.INTERNAL)
     public static int fullWeightOf(Instance instance) {
         return reduces(instance) ? of(instance).fullWeight : instance.weight();
     }
 
     /** Returns the step with which an instance continues after its stored record; null stands for none. */
-    @API(status = API.Status.INTERNAL)
     public static int stepAfter(@Nullable Instance stored, int port, @Nullable String address) {
         if (stored == null || stored.port() != port || !stored.address().equals(address)) {
             return FIRST;
@@ -83,7 +77,6 @@ public record WarmUp(int seconds, int step, int fullWeight) {
     }
 
     /** Returns an instance at a step of its warm-up, if it has one. An endpoint gets 10, 30, 50, 70 or 90 % of its effective weight. */
-    @API(status = API.Status.INTERNAL)
     public static Instance atStep(Instance instance, int step) {
         WarmUp given = of(instance);
         if (!given.isSet()) {

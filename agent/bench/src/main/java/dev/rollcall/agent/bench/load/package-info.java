@@ -1,7 +1,5 @@
 /** Loads for servers of the etcd v3 API and of DNS: what is sent, at what rate, and the latencies of the responses. */
 @NullMarked
-@API(status = API.Status.INTERNAL)
 package dev.rollcall.agent.bench.load;
 
-import org.apiguardian.api.API;
 import org.jspecify.annotations.NullMarked;

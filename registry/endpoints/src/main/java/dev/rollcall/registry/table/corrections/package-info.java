@@ -1,7 +1,5 @@
 /** The second stage of a table: what this agent knows beyond the records. That is suspects, probes and its own checks. */
 @NullMarked
-@API(status = API.Status.INTERNAL)
 package dev.rollcall.registry.table.corrections;
 
-import org.apiguardian.api.API;
 import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,5 @@
 /** The first stage of a table: the records as they are stored, and how current they are. It knows no later stage. */
 @NullMarked
-@API(status = API.Status.INTERNAL)
 package dev.rollcall.registry.table.records;
 
-import org.apiguardian.api.API;
 import org.jspecify.annotations.NullMarked;
