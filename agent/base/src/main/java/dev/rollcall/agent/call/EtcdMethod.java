@@ -71,10 +71,6 @@ public enum EtcdMethod {
         STREAM
     }
 
-    /** @deprecated {@link #service} contains the package */
-    @Deprecated(since = "0.2.0")
-    public static final String PACKAGE = "etcdserverpb";
-
     private final String service;
     private final String method;
     private final String path;

@@ -1,7 +1,5 @@
 package dev.rollcall.agent.call;
 
-import io.vertx.core.buffer.Buffer;
-
 /** The request side of a stream. Confined to the event loop that opened it. */
 public interface StreamCall {
     /** A stream that has ended or never opened. */
@@ -16,16 +14,8 @@ public interface StreamCall {
         public void cancel() {}
     };
 
-    /** Sends a message from the client. An implementation must override this method, unless it overrides the deprecated one. */
-    default void message(byte[] message) {
-        message(Buffer.buffer(message));
-    }
-
-    /** @deprecated use {@link #message(byte[])} */
-    @Deprecated(since = "0.2.0")
-    default void message(Buffer message) {
-        message(message.getBytes());
-    }
+    /** Sends a message from the client. */
+    void message(byte[] message);
 
     /** Ends the request side. The client may still be waiting for responses. */
     void halfClose();

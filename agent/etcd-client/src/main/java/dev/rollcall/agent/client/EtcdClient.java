@@ -77,20 +77,6 @@ public final class EtcdClient implements Backend {
     }
 
     /**
-     * Creates a client of one endpoint.
-     *
-     * @deprecated use {@link #connect}, or {@link EndpointClient} for untyped calls
-     */
-    @Deprecated(since = "0.2.0")
-    public EtcdClient(Vertx vertx, Endpoint endpoint, ClientOptions options) {
-        this(new EndpointClient(vertx, endpoint, options), vertx);
-    }
-
-    private EtcdClient(EndpointClient owned, Vertx vertx) {
-        this(vertx, owned, owned::close, RENEWAL_TIMEOUT_MS);
-    }
-
-    /**
      * Creates a client of a backend.
      *
      * @param connections closes what the client owns
@@ -326,30 +312,6 @@ public final class EtcdClient implements Backend {
         return backend.open(method, call, sink);
     }
 
-    /** @deprecated use {@link EndpointClient#endpoint} */
-    @Deprecated(since = "0.2.0")
-    public Endpoint endpoint() {
-        return singleEndpoint().endpoint();
-    }
-
-    /** @deprecated use {@link EndpointClient#localAddress} */
-    @Deprecated(since = "0.2.0")
-    public @Nullable String localAddress() {
-        return singleEndpoint().localAddress();
-    }
-
-    /** @deprecated use {@link EndpointClient#probe} */
-    @Deprecated(since = "0.2.0")
-    public Future<Void> probe() {
-        return singleEndpoint().probe();
-    }
-
-    /** @deprecated use {@link EndpointClient#disconnect} */
-    @Deprecated(since = "0.2.0")
-    public void disconnect() {
-        singleEndpoint().disconnect();
-    }
-
     /** Returns the event loop of this client. */
     public EventLoop loop() {
         return new ContextLoop(context);
@@ -357,13 +319,6 @@ public final class EtcdClient implements Backend {
 
     Vertx vertx() {
         return context.owner();
-    }
-
-    private EndpointClient singleEndpoint() {
-        if (backend instanceof EndpointClient single) {
-            return single;
-        }
-        throw new IllegalStateException("this client has no single endpoint: create it with an Endpoint");
     }
 
     /** Runs a call on the client's event loop and completes its future on the caller's context. */

@@ -153,12 +153,6 @@ public final class Upstream implements Backend {
         patient = endsCalls;
     }
 
-    /** @deprecated use {@link #adaptTo}; the time counts as an estimate of the number of agents */
-    @Deprecated(since = "0.5.0")
-    public void spreadReturnOver(long ms) {
-        set.adaptTo(new Crowd(ms / Crowd.JITTER_MS_PER_AGENT));
-    }
-
     /** Closes the admitted connections to an endpoint, also those of forks. */
     public void checkAgain(Endpoint endpoint) {
         EndpointClient client = clients.get(endpoint);

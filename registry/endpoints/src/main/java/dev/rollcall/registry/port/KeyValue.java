@@ -1,6 +1,5 @@
 package dev.rollcall.registry.port;
 
-import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.common.store.Pacing;
 import dev.rollcall.net.GrpcStatus;
 import io.vertx.core.Future;
@@ -21,10 +20,6 @@ import java.util.function.LongConsumer;
  * their watch ends. So is {@link #leaseKeys}: without it, a record that could not be deleted lasts until the agent stops.
  */
 public interface KeyValue {
-
-    /** @deprecated the part of {@link #spreadMs} for each agent */
-    @Deprecated(since = "0.5.0")
-    long SPREAD_MS_PER_AGENT = Crowd.JITTER_MS_PER_AGENT;
 
     /**
      * A stored key and value, both UTF-8 text.
@@ -243,24 +238,9 @@ public interface KeyValue {
         throw new UnsupportedOperationException(getClass().getName() + " implements leaseState, but not watchLease");
     }
 
-    /**
-     * Returns the time over which the clients of the store should spread calls that all of them make; 0 if they are few.
-     *
-     * @deprecated the voters pace their agents. A value above 0 still counts as an estimate of their number
-     */
-    @Deprecated(since = "0.5.0")
-    default long spreadMs() {
-        return 0;
-    }
-
     /** Returns when this client may catch up, and how many others there are. */
     default Pacing pacing() {
-        return new Pacing() {
-            @Override
-            public Crowd crowd() {
-                return new Crowd(spreadMs() / Crowd.JITTER_MS_PER_AGENT);
-            }
-        };
+        return Pacing.NONE;
     }
 
     /**
