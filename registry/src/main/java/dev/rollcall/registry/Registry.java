@@ -3,14 +3,11 @@ package dev.rollcall.registry;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.LocalServicesOptions;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.time.Duration;
-import java.util.List;
 
 /** Service discovery of one agent: the endpoint table and the services that the agent registers. */
 public final class Registry {
@@ -46,22 +43,6 @@ public final class Registry {
             LocalServicesOptions options,
             EndpointTable table) {
         return new Registry(table, new LocalServices(vertx, store, hosts, agent, table, options));
-    }
-
-    /**
-     * Creates a registry of configured services, each with its address.
-     *
-     * @deprecated use {@link #create(Vertx, KeyValue, HostLookup, AgentIdentity, LocalServicesOptions)}
-     */
-    @Deprecated(since = "0.2.0")
-    public static Registry create(
-            Vertx vertx,
-            KeyValue store,
-            AgentIdentity agent,
-            List<ServiceDefinition> definitions,
-            Duration drainDelay) {
-        EndpointTable table = new EndpointTable(vertx, store);
-        return new Registry(table, new LocalServices(vertx, store, agent, definitions, table, drainDelay));
     }
 
     /**

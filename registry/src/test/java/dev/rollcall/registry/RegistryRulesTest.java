@@ -5,8 +5,6 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
-import com.tngtech.archunit.base.DescribedPredicate;
-import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
@@ -41,19 +39,9 @@ class RegistryRulesTest {
             .dependOnClassesThat()
             .resideInAnyPackage("io.vertx..impl..", "io.vertx..internal..", "io.netty..internal..");
 
-    /** The names that 0.2.0 has given the classes of {@code external}. */
-    private static final DescribedPredicate<JavaClass> FORMER_NAMES = DescribedPredicate.describe(
-            "are former names", type -> type.getName().matches(".*\\.local\\.External(Services|Nodes|Checker)\\b.*"));
-
     @ArchTest
-    static final ArchRule FORMER_NAMES_ARE_UNUSED =
-            noClasses().that(DescribedPredicate.not(FORMER_NAMES)).should().dependOnClassesThat(FORMER_NAMES);
-
-    @ArchTest
-    static final ArchRule NO_CYCLES = slices().matching("dev.rollcall.registry.(*)..")
-            .should()
-            .beFreeOfCycles()
-            .ignoreDependency(FORMER_NAMES, DescribedPredicate.alwaysTrue());
+    static final ArchRule NO_CYCLES =
+            slices().matching("dev.rollcall.registry.(*)..").should().beFreeOfCycles();
 
     /** Each stage of the table knows only the one before it, and none knows the facade that connects them. */
     @ArchTest

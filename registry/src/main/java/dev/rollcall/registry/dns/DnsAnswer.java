@@ -8,7 +8,6 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,38 +26,8 @@ public record DnsAnswer(
         List<DnsRecord> answers,
         int first,
         @Nullable DnsRecord authority) {
-    /** @deprecated use {@link DnsResponseCode#NOERROR} */
-    @Deprecated(since = "0.2.0")
-    public static final int NOERROR = 0;
-
-    /** @deprecated use {@link DnsResponseCode#NXDOMAIN} */
-    @Deprecated(since = "0.2.0")
-    public static final int NXDOMAIN = 3;
 
     private static final long MAX_RECORDS = HeapShares.ofThisProcess().dnsRecords();
-
-    /**
-     * Creates an answer.
-     *
-     * @param additional addresses of the targets of SRV records
-     * @deprecated use the canonical constructor
-     */
-    @Deprecated(since = "0.2.0")
-    public DnsAnswer(int status, String name, RecordType type, List<DnsRecord> answers, List<DnsRecord> additional) {
-        this(DnsResponseCode.valueOf(status), name, type.wireType(), DnsRecord.linked(answers, additional), 0, null);
-    }
-
-    /** @deprecated use {@link #code} */
-    @Deprecated(since = "0.2.0")
-    public int status() {
-        return code.intValue();
-    }
-
-    /** @deprecated use {@link DnsRecord#address} of each answer */
-    @Deprecated(since = "0.2.0")
-    public List<DnsRecord> additional() {
-        return answers.stream().map(DnsRecord::address).filter(Objects::nonNull).toList();
-    }
 
     /** Returns an answer without records, with an error code. */
     public static DnsAnswer error(DnsResponseCode code, String name, DnsRecordType type) {

@@ -8,7 +8,6 @@ import io.netty.handler.codec.dns.DnsRawRecord;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.util.NetUtil;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,54 +28,8 @@ public record DnsRecord(
     private static final int MAX_NAME = 254;
     private static final int MAX_WEIGHT = 0xFFFF;
 
-    /**
-     * Creates a record from its data in the presentation format of zone files.
-     *
-     * @deprecated use the canonical constructor
-     */
-    @Deprecated(since = "0.2.0")
-    public DnsRecord(String name, RecordType type, int ttlSeconds, String data) {
-        this(parse(name, type.wireType(), ttlSeconds, data).raw, data, null);
-    }
-
-    private static DnsRecord parse(String name, DnsRecordType type, int ttlSeconds, String data) {
-        if (type.equals(DnsRecordType.CNAME)) {
-            return name(name, type, ttlSeconds, data);
-        }
-        String[] fields = data.split(" ", -1);
-        if (type.equals(DnsRecordType.SRV) && fields.length == 4) {
-            ByteBuf content = Unpooled.buffer();
-            for (int field = 0; field < 3; field++) {
-                content.writeShort(Integer.parseInt(fields[field]));
-            }
-            return of(name, type, ttlSeconds, data, writeName(fields[3], content));
-        }
-        DnsRecord parsed = address(name, ttlSeconds, data);
-        if (parsed == null || !parsed.type().equals(type)) {
-            throw new IllegalArgumentException("'" + data + "' is not the data of a record of type " + type.name());
-        }
-        return parsed;
-    }
-
-    /** Returns the records with the addresses of their targets, if the candidates contain them. */
-    static List<DnsRecord> linked(List<DnsRecord> records, List<DnsRecord> candidates) {
-        return records.stream()
-                .map(one -> candidates.stream()
-                        .filter(candidate -> one.data.endsWith(" " + candidate.name()))
-                        .findFirst()
-                        .map(one::withAddress)
-                        .orElse(one))
-                .toList();
-    }
-
     DnsRecord withAddress(@Nullable DnsRecord ofTarget) {
         return new DnsRecord(raw, data, ofTarget);
-    }
-
-    /** @deprecated use {@link DnsRawRecord#timeToLive} of {@link #raw} */
-    @Deprecated(since = "0.2.0")
-    public int ttlSeconds() {
-        return (int) raw.timeToLive();
     }
 
     private static DnsRecord of(String name, DnsRecordType type, int ttlSeconds, String data, ByteBuf content) {

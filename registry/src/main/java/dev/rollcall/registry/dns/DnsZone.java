@@ -187,11 +187,6 @@ public final class DnsZone {
                 || (service > 0 && labels.get(service - 1).equals(QueryData.SERVERS));
     }
 
-    /** The same for a cluster without links. */
-    public boolean isOfOtherCluster(String name, String ownDatacenter) {
-        return isOfOtherCluster(name, SiteDirectory.of(ownDatacenter));
-    }
-
     /** A host has no port, and so no SRV record. */
     private @Nullable EndpointGroup host(Question question, List<String> labels, int kind) {
         if (kind == 0) {

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * without a lease, so a record stays as it is while no agent is elected. Writes are conditional on the election and on the
  * definition. Thread-safe.
  */
-public class ExternalChecker {
+public final class ExternalChecker {
     private static final Logger LOG = LoggerFactory.getLogger(ExternalChecker.class);
 
     private static final long REVIEW_MS = 2_000;

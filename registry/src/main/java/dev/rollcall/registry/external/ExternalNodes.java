@@ -22,7 +22,7 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** Changes the records of hosts without an agent, and their copies in the services on them. Thread-safe. */
-public class ExternalNodes {
+public final class ExternalNodes {
     private static final CompareAndRetry RETRY = ExternalServices.retry("the node");
 
     private final EventLoopExecutor loop;

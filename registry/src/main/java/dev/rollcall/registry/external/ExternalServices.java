@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * Registers and deregisters services without an agent. A definition and its instance record change in one transaction, and have no
  * lease. {@link ExternalChecker} keeps the status current. Thread-safe.
  */
-public class ExternalServices {
+public final class ExternalServices {
     /** Has the limit in bytes of the agent that checks, while the definitions are large enough for it to matter. */
     static final String LIMIT_KEY = "rollcall/external-limit";
 

@@ -1,9 +1,8 @@
 package dev.rollcall.registry.local;
 
 /** Thrown if draining is cancelled before it is written to the store. */
-@SuppressWarnings("deprecation") // Callers may catch the superclass.
-public final class DrainCancelledException extends DrainUndoneException {
+public final class DrainCancelledException extends RuntimeException {
     DrainCancelledException() {
-        super("draining was cancelled");
+        super("draining was cancelled", null, false, false);
     }
 }

@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * @param refusal why the store has refused the last write of the instance; null if it has not
  * @param ownAddress whether its definition has an address, so that it does not use that of the host
  */
-@SuppressWarnings("InlineMeSuggester")
 public record LocalService(
         Instance instance,
         boolean addressKnown,
@@ -28,32 +27,4 @@ public record LocalService(
         long ttlRemainingSeconds,
         List<CheckView> checks,
         @Nullable String refusal,
-        boolean ownAddress) {
-    /** Creates the state of a service that the store has not refused. */
-    public LocalService(
-            Instance instance,
-            boolean addressKnown,
-            boolean configured,
-            @Nullable String maintenance,
-            RegistrationState state,
-            long leaseId,
-            long ttlRemainingSeconds,
-            List<CheckView> checks) {
-        this(instance, addressKnown, configured, maintenance, state, leaseId, ttlRemainingSeconds, checks, null, true);
-    }
-
-    /**
-     * Creates the state of a configured service that has an address and is not in maintenance mode.
-     *
-     * @deprecated use the canonical constructor
-     */
-    @Deprecated(since = "0.2.0")
-    public LocalService(
-            Instance instance,
-            RegistrationState state,
-            long leaseId,
-            long ttlRemainingSeconds,
-            List<CheckView> checks) {
-        this(instance, true, true, null, state, leaseId, ttlRemainingSeconds, checks);
-    }
-}
+        boolean ownAddress) {}

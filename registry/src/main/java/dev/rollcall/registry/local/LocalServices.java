@@ -20,7 +20,6 @@ import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -41,7 +40,6 @@ import org.slf4j.LoggerFactory;
  * <p>Operations on one instance fail with {@link UnknownServiceException} if this agent has not registered it, and with
  * {@link InvalidServiceException} if the change is not possible. The message says what to do.
  */
-@SuppressWarnings("InlineMeSuggester")
 public final class LocalServices {
     private static final Logger LOG = LoggerFactory.getLogger(LocalServices.class);
     private static final long TABLE_TIMEOUT_MS = 5_000;
@@ -126,23 +124,6 @@ public final class LocalServices {
         return opened;
     }
 
-    /**
-     * Creates the registrations of configured services.
-     *
-     * @throws InvalidServiceException if a definition has no address
-     * @deprecated use the constructor with {@link LocalServicesOptions}
-     */
-    @Deprecated(since = "0.2.0")
-    public LocalServices(
-            Vertx vertx,
-            KeyValue store,
-            AgentIdentity agent,
-            List<ServiceDefinition> definitions,
-            EndpointTable table,
-            Duration drainDelay) {
-        this(vertx, store, HostLookup.system(vertx), agent, table, optionsWithAddresses(definitions, drainDelay));
-    }
-
     private LocalServices(LocalServices services, String user) {
         this.loop = services.loop;
         this.table = services.table;
@@ -178,16 +159,6 @@ public final class LocalServices {
                 registrations.refreshStarted();
             }
         });
-    }
-
-    private static LocalServicesOptions optionsWithAddresses(List<ServiceDefinition> definitions, Duration drainDelay) {
-        for (ServiceDefinition definition : definitions) {
-            if (definition.address() == null) {
-                throw new InvalidServiceException(
-                        "service " + definition.name() + " has no address: set one with ServiceDefinition.at");
-            }
-        }
-        return LocalServicesOptions.of(definitions, drainDelay);
     }
 
     public void start() {
@@ -572,12 +543,6 @@ public final class LocalServices {
      */
     public Future<Void> drainUntilRestart(@Nullable String service, boolean wait) {
         return drain(service, Drain.UNTIL_RESTART, wait);
-    }
-
-    /** @deprecated use {@link #drainAndWait(String)} */
-    @Deprecated(since = "0.2.0")
-    public Future<Void> drainAndSettle(@Nullable String service) {
-        return drainAndWait(service);
     }
 
     /**

@@ -16,6 +16,7 @@ import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.model.StatusWeights;
 import dev.rollcall.registry.table.EndpointTable;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
@@ -338,7 +339,8 @@ class DnsZoneTest {
 
     @Test
     void srvHasWeightOfWarningStatus() {
-        InstanceDetails weights = new InstanceDetails("", List.of(), "{\"weights\":{\"Passing\":1,\"Warning\":3}}");
+        InstanceDetails weights =
+                InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withWeights(new StatusWeights(1, 3)));
         put(Records.instance("slow", "s1", "10.0.0.1", Status.WARNING).withDetails(weights));
         put(Records.instance("slow", "s2", "10.0.0.2", Status.PASSING).withDetails(weights));
         awaitTable();

@@ -485,8 +485,7 @@ class HistoryTest {
     }
 
     private void put(String service, String id, Status status, String reason, long lease) {
-        Instance instance =
-                Records.instance(service, id, status).withDetails(new InstanceDetails(reason, List.of(), ""));
+        Instance instance = Records.instance(service, id, status).withDetails(InstanceDetails.NONE.withReason(reason));
         Op put = new Put(Records.key(service, id), Records.value(instance), lease);
         Await.value(store.txn(List.of(), List.of(put, new Delete("none")), List.of()));
     }

@@ -11,7 +11,6 @@ import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
-import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
@@ -32,7 +31,7 @@ class InstanceUsersTest {
         Instance instance = Instance.builder("web", "a", new AgentIdentity("n1", 1))
                 .address("10.0.0.1", 80)
                 .status(status)
-                .details(new InstanceDetails("", List.of(), "", "", new InstanceUsers("alice", drainUser)))
+                .details(InstanceDetails.NONE.withUsers(new InstanceUsers("alice", drainUser)))
                 .build();
         InstanceChange change = apply(KEY, InstanceRecord.encode(instance).encode());
         return change.type().text() + " " + change.user();

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AuthEnableRequest;
@@ -230,7 +230,7 @@ class StoredDataRecorder {
                 {"Name":"reported","Address":"127.0.0.1","Port":1,"Check":{"TTL":"87600h"}}""");
         put(voter, "/v1/agent/check/warn/service:reported?note=slow", "");
         put(voter, "/v1/agent/service/deregister/removed", "");
-        String id = DerivedLabel.ofInstance("reported", StoredData.MEMBER);
+        String id = Labels.ofInstance("reported", StoredData.MEMBER);
         StoredData.send(
                 voter.clientPort(),
                 "POST /v1/services/reported/instances/" + id + "/override {\"weight\":7,\"tags\":[\"t\"]}");

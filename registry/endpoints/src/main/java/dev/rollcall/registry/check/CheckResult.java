@@ -28,42 +28,9 @@ public record CheckResult(Outcome outcome, String output) {
         INCONCLUSIVE
     }
 
-    /**
-     * Outcome of a conclusive probe.
-     *
-     * @deprecated use {@link Outcome}
-     */
-    @Deprecated(since = "0.2.0")
-    public enum Verdict {
-        PASS,
-        WARN,
-        FAIL,
-        REFUSED
-    }
-
     public CheckResult {
         output = truncated(
                 escapeLines(output.replaceAll("[\\p{Cntrl}&&[^\n]]+", " ").strip()), MAX_OUTPUT);
-    }
-
-    /**
-     * Creates a result whose output is one short line.
-     *
-     * @deprecated use {@link #CheckResult(Outcome, String)}
-     */
-    @Deprecated(since = "0.2.0")
-    public CheckResult(Verdict verdict, String output) {
-        this(Outcome.valueOf(verdict.name()), truncated(output, MAX_SUMMARY).replaceAll("\\p{Cntrl}+", " "));
-    }
-
-    /**
-     * Returns the outcome; {@code FAIL} for an inconclusive probe.
-     *
-     * @deprecated use {@link #outcome}
-     */
-    @Deprecated(since = "0.2.0")
-    public Verdict verdict() {
-        return outcome == Outcome.INCONCLUSIVE ? Verdict.FAIL : Verdict.valueOf(outcome.name());
     }
 
     /** Applies {@link PlainText#escape} to each line. */

@@ -14,7 +14,6 @@ import dev.rollcall.registry.model.Status;
  *
  * @param consecutive consecutive passes while critical, otherwise consecutive failures
  */
-@SuppressWarnings("InlineMeSuggester")
 public record CheckState(Status status, int consecutive, int rise, int fall) {
     /** Returns the state before the first probe. */
     public static CheckState initial(int rise, int fall) {
@@ -43,18 +42,6 @@ public record CheckState(Status status, int consecutive, int rise, int fall) {
             }
             case DRAINING, SUSPECT -> throw new IllegalStateException("a check cannot have status " + status.text());
         };
-    }
-
-    /** @deprecated use {@link #after(Outcome)} */
-    @Deprecated(since = "0.2.0")
-    public CheckState after(CheckResult.Verdict verdict) {
-        return after(Outcome.valueOf(verdict.name()));
-    }
-
-    /** @deprecated use {@link #consecutive} */
-    @Deprecated(since = "0.2.0")
-    public int inARow() {
-        return consecutive;
     }
 
     /** Returns the state with a status that does not result from probes. */

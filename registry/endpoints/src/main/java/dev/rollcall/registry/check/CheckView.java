@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * @param output output of the last conclusive probe or report
  * @param problem one line that says why the agent cannot run the check; null if it can
  */
-@SuppressWarnings("InlineMeSuggester")
 public record CheckView(
         String id,
         Description description,
@@ -28,25 +27,6 @@ public record CheckView(
         Instant since,
         String output,
         @Nullable String problem) {
-
-    /**
-     * Creates the view of a check without id and description, with default timing.
-     *
-     * @deprecated use the canonical constructor
-     */
-    @Deprecated(since = "0.2.0")
-    public CheckView(CheckDefinition.Type type, String target, Status status, Instant since, String output) {
-        this(
-                "",
-                new Description("", ""),
-                CheckAction.Type.valueOf(type.name()),
-                target,
-                new Timing(CheckDefinition.DEFAULT_INTERVAL, CheckDefinition.DEFAULT_TIMEOUT),
-                status,
-                since,
-                output,
-                null);
-    }
 
     /** Returns the check as responses contain it. */
     public JsonObject toJson() {
@@ -60,11 +40,7 @@ public record CheckView(
     }
 
     /** Display name, free text and {@link CheckDefinition#tag} of a check. All may be empty. */
-    public record Description(String name, String notes, String tag) {
-        public Description(String name, String notes) {
-            this(name, notes, "");
-        }
-    }
+    public record Description(String name, String notes, String tag) {}
 
     /** Time between two probes, and the timeout of a probe. */
     public record Timing(Duration interval, Duration timeout) {}

@@ -1,7 +1,6 @@
 package dev.rollcall.registry.check;
 
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.loop.Loop;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
@@ -28,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * The health checks of one instance, which can change while they run. Their combined status is the worst status of any
  * check without a tag. Confined to its loop.
  */
-@SuppressWarnings("InlineMeSuggester")
 public final class HealthChecks {
     private static final List<Status> WORST_FIRST =
             List.of(Status.CRITICAL, Status.STARTING, Status.WARNING, Status.PASSING);
@@ -49,13 +47,6 @@ public final class HealthChecks {
         this.loop = loop;
         this.probes = probes;
         this.onStatus = onStatus;
-    }
-
-    /** @deprecated use {@link #HealthChecks(EventLoopExecutor, Probes, Runnable)} and {@link #define} */
-    @Deprecated(since = "0.2.0")
-    public HealthChecks(Loop loop, Probes probes, List<CheckDefinition> definitions, Runnable onStatus) {
-        this(loop.executor(), probes, onStatus);
-        define("service", definitions);
     }
 
     public void start() {
@@ -302,12 +293,6 @@ public final class HealthChecks {
     /** Like {@link #failed}, except for a TTL that has ended because the agent was stopped. The service then has one more TTL to report. */
     public boolean failedByService() {
         return ofStatus().anyMatch(HealthCheck::failedByService);
-    }
-
-    /** @deprecated use {@link #conclusive} */
-    @Deprecated(since = "0.2.0")
-    public boolean probed() {
-        return conclusive();
     }
 
     /** Returns the worst of some statuses of checks; passing if there is none. */

@@ -3,7 +3,6 @@ package dev.rollcall.registry.check;
 import dev.rollcall.registry.check.CheckConnections.Target;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.loop.EventLoopExecutor;
-import dev.rollcall.registry.loop.Loop;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
@@ -32,12 +31,6 @@ public class Probes {
         // Load the classes of the failure path now. Class loading fails without a free file descriptor, and the JVM
         // does not retry it.
         ProbeFailures.result(0, new IOException());
-    }
-
-    /** @deprecated use {@link #Probes(EventLoopExecutor, HostLookup)} */
-    @Deprecated(since = "0.2.0")
-    public Probes(Loop loop) {
-        this(loop.executor(), HostLookup.system(loop.vertx()));
     }
 
     /** Closes the clients and kills the running commands. */

@@ -47,7 +47,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Callers that need one service use it as a {@link Lookup}, which does not tell whether the table holds the others.
  */
-@SuppressWarnings("InlineMeSuggester")
 public final class EndpointTable implements Lookup {
     /** Maximum time for which a lost instance is listed as a suspect. */
     public static final long MAX_SUSPECT_MS = MassLossProtection.SUSPECT_MS;
@@ -419,18 +418,6 @@ public final class EndpointTable implements Lookup {
         return freshness().isAtBest(Freshness.STALE);
     }
 
-    /** @deprecated use {@link #freshness} */
-    @Deprecated(since = "0.5.0")
-    public boolean isUnconfirmed() {
-        return freshness().isAtBest(Freshness.OLD);
-    }
-
-    /** @deprecated use {@link #freshness} */
-    @Deprecated(since = "0.5.0")
-    public boolean isFromDisk() {
-        return freshness() == Freshness.SAVED;
-    }
-
     /** Whether the table may lack recent changes: it {@link #isStale}, or the store does not respond. */
     public boolean isOutdated() {
         return freshness() != Freshness.CURRENT;
@@ -506,12 +493,6 @@ public final class EndpointTable implements Lookup {
     /** Whether a service is in memory, so that a lookup does not ask the store. Thread-safe. */
     public boolean holds(String service) {
         return ready().succeeded() && snapshot().holds(service);
-    }
-
-    /** @deprecated use {@link #awaitRevision(long, long)} */
-    @Deprecated(since = "0.2.0")
-    public Future<Void> reached(long revision, long timeoutMs) {
-        return awaitRevision(revision, timeoutMs);
     }
 
     /**

@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  *     rule, and for the whole service under the empty text. The other components are always those of one site
  * @param reserve the source of {@link #standby}. It changes without a new index
  */
-@SuppressWarnings("InlineMeSuggester")
 public record ServiceView(
         String name,
         long index,
@@ -61,32 +60,6 @@ public record ServiceView(
         }
     }
 
-    /** Creates a view without a standby. */
-    public ServiceView(
-            String name,
-            long index,
-            List<Instance> instances,
-            List<Instance> endpoints,
-            int suspects,
-            ServiceRules rules,
-            Map<String, ServiceView> failover) {
-        this(name, index, instances, endpoints, suspects, rules, failover, Reserve.NONE);
-    }
-    /** Creates a view without rules. */
-    public ServiceView(String name, long index, List<Instance> instances, List<Instance> endpoints, int suspects) {
-        this(name, index, instances, endpoints, suspects, ServiceRules.NONE, Map.of());
-    }
-
-    /**
-     * Creates a view without suspects.
-     *
-     * @deprecated use {@link #of}
-     */
-    @Deprecated(since = "0.2.0")
-    public ServiceView(String name, long index, List<Instance> instances, List<Instance> endpoints) {
-        this(name, index, instances, endpoints, 0);
-    }
-
     /** Creates a view; the endpoints are selected from the instances. */
     public static ServiceView of(String name, long index, List<Instance> instances) {
         return of(name, index, instances, ServiceRules.NONE);
@@ -99,7 +72,14 @@ public record ServiceView(
             suspects += instance.status() == Status.SUSPECT ? 1 : 0;
         }
         return new ServiceView(
-                name, index, List.copyOf(instances), rules.endpointsOf(instances), suspects, rules, Map.of());
+                name,
+                index,
+                List.copyOf(instances),
+                rules.endpointsOf(instances),
+                suspects,
+                rules,
+                Map.of(),
+                Reserve.NONE);
     }
 
     /** Returns the view of some of the instances. The rules apply as if the others did not exist. */

@@ -102,10 +102,6 @@ final class AttributesJson {
         return text(consul(attributes));
     }
 
-    static ServiceAttributes ofConsul(String text) {
-        return withConsul(ServiceAttributes.NONE, text);
-    }
-
     static ServiceAttributes withConsul(ServiceAttributes attributes, String text) {
         return withConsul(attributes, text.isEmpty() ? new JsonObject() : JsonReader.parseObject("consul", text));
     }

@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  * @param warnAfter consecutive failures that change the status from passing to warning; 0 for none
  * @param tag the tag that the instance has while this check passes; empty for a check that decides the status instead
  */
-@SuppressWarnings("InlineMeSuggester")
 public record CheckDefinition(
         String id,
         String name,
@@ -56,22 +55,6 @@ public record CheckDefinition(
     private static final int MAX_TAG = 255;
     private static final int MAX_NOTES = 4_096;
 
-    /**
-     * The kind of an HTTP or TCP check.
-     *
-     * @deprecated use {@link CheckAction.Type}
-     */
-    @Deprecated(since = "0.2.0")
-    public enum Type {
-        HTTP,
-        TCP;
-
-        /** The name in JSON responses. */
-        public String text() {
-            return CheckAction.Type.valueOf(name()).text();
-        }
-    }
-
     public CheckDefinition {
         checkLength("the id of a check", id, MAX_TEXT);
         checkLength("the name of a check", name, MAX_TEXT);
@@ -99,63 +82,6 @@ public record CheckDefinition(
             throw new InvalidServiceException(
                     "deregister-after of " + deregisterAfter.toSeconds() + "s is out of range: use 1m to 87600h");
         }
-    }
-
-    /** Creates a check that decides the status. */
-    public CheckDefinition(
-            String id,
-            String name,
-            String notes,
-            CheckAction action,
-            Duration interval,
-            Duration timeout,
-            int rise,
-            int fall,
-            Status initial,
-            @Nullable Duration deregister,
-            boolean refusalFails,
-            int warnAfter) {
-        this(id, name, notes, action, interval, timeout, rise, fall, initial, deregister, refusalFails, warnAfter, "");
-    }
-
-    /** Creates a check without a warning after failures. Unless {@code fall} is the default, it counts refusals too. */
-    public CheckDefinition(
-            String id,
-            String name,
-            String notes,
-            CheckAction action,
-            Duration interval,
-            Duration timeout,
-            int rise,
-            int fall,
-            Status initial,
-            @Nullable Duration deregisterAfter) {
-        this(id, name, notes, action, interval, timeout, rise, fall, initial, deregisterAfter, fall == DEFAULT_FALL, 0);
-    }
-
-    /**
-     * Creates an HTTP or TCP check.
-     *
-     * @param target a URL, or {@code host:port}
-     * @deprecated use {@link #http} or {@link #tcp}
-     */
-    @Deprecated(since = "0.2.0")
-    public CheckDefinition(Type type, String target, Duration interval, Duration timeout, int rise, int fall) {
-        this("", "", "", actionOf(type, target), interval, timeout, rise, fall, Status.STARTING, null);
-    }
-
-    private static CheckAction actionOf(Type type, String target) {
-        return type == Type.HTTP ? CheckAction.Http.get(target) : CheckAction.tcp(target, null);
-    }
-
-    /**
-     * Returns the check of a URL, with default values.
-     *
-     * @deprecated use {@link #of} with {@link CheckAction#parse}
-     */
-    @Deprecated(since = "0.2.0")
-    public static CheckDefinition parse(String url) {
-        return of(CheckAction.parse(url)).build();
     }
 
     /** Returns a builder with default values. */
@@ -200,30 +126,6 @@ public record CheckDefinition(
                 .warnAfter(warnAfter)
                 .initialStatus(initialStatus)
                 .deregisterAfter(deregisterAfter);
-    }
-
-    /** @deprecated use {@link #toBuilder} and {@link Builder#interval} */
-    @Deprecated(since = "0.2.0")
-    public CheckDefinition withInterval(Duration newInterval) {
-        return toBuilder().interval(newInterval).build();
-    }
-
-    /** @deprecated use {@link #toBuilder} and {@link Builder#timeout} */
-    @Deprecated(since = "0.2.0")
-    public CheckDefinition withTimeout(Duration newTimeout) {
-        return toBuilder().timeout(newTimeout).build();
-    }
-
-    /** @deprecated use {@link #toBuilder} and {@link Builder#rise} */
-    @Deprecated(since = "0.2.0")
-    public CheckDefinition withRise(int newRise) {
-        return toBuilder().rise(newRise).build();
-    }
-
-    /** @deprecated use {@link #toBuilder} and {@link Builder#fall} */
-    @Deprecated(since = "0.2.0")
-    public CheckDefinition withFall(int newFall) {
-        return toBuilder().fall(newFall).build();
     }
 
     /** Whether the check decides a {@link #tag} instead of the status. */
@@ -333,30 +235,6 @@ public record CheckDefinition(
         public Builder deregisterAfter(@Nullable Duration newDuration) {
             deregisterAfter = newDuration;
             return this;
-        }
-
-        /** @deprecated use {@link Builder#interval} */
-        @Deprecated(since = "0.2.0")
-        public CheckDefinition withInterval(Duration newInterval) {
-            return interval(newInterval).build();
-        }
-
-        /** @deprecated use {@link Builder#timeout} */
-        @Deprecated(since = "0.2.0")
-        public CheckDefinition withTimeout(Duration newTimeout) {
-            return timeout(newTimeout).build();
-        }
-
-        /** @deprecated use {@link Builder#rise} */
-        @Deprecated(since = "0.2.0")
-        public CheckDefinition withRise(int newRise) {
-            return rise(newRise).build();
-        }
-
-        /** @deprecated use {@link Builder#fall} */
-        @Deprecated(since = "0.2.0")
-        public CheckDefinition withFall(int newFall) {
-            return fall(newFall).build();
         }
 
         public CheckDefinition build() {

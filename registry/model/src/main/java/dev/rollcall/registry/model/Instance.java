@@ -11,7 +11,6 @@ import java.util.Map;
  * @param ttlSeconds TTL of the lease that the record is attached to
  * @param agent the agent that wrote the record
  */
-@SuppressWarnings("InlineMeSuggester")
 public record Instance(
         String service,
         String id,
@@ -34,27 +33,6 @@ public record Instance(
         }
         tags = List.copyOf(tags);
         meta = SmallMap.copyOf(meta);
-    }
-
-    /**
-     * Creates an instance without details.
-     *
-     * @deprecated use {@link #builder}
-     */
-    @Deprecated(since = "0.2.0")
-    public Instance(
-            String service,
-            String id,
-            String address,
-            int port,
-            Status status,
-            String zone,
-            List<String> tags,
-            Map<String, String> meta,
-            int weight,
-            int ttlSeconds,
-            AgentIdentity agent) {
-        this(service, id, address, port, status, zone, tags, meta, weight, ttlSeconds, agent, InstanceDetails.NONE);
     }
 
     /** Starts an instance without address. The defaults are those of a service definition; the status is passing. */

@@ -26,27 +26,21 @@ public record InstanceDetails(
         String node,
         Doubt doubt,
         Failure failure) {
-    public static final InstanceDetails NONE = new InstanceDetails("", List.of(), "");
+    public static final InstanceDetails NONE = new InstanceDetails(
+            "",
+            List.of(),
+            ServiceAttributes.NONE,
+            "",
+            InstanceUsers.NONE,
+            InstanceOverride.NONE,
+            InstanceOrigin.AGENT,
+            "");
 
     public InstanceDetails {
         checks = List.copyOf(checks);
         if (!agentAddress.isEmpty()) {
             agentAddress = HostPort.requireHost("agent address", agentAddress);
         }
-    }
-
-    /** Creates details without a {@link Failure}. */
-    public InstanceDetails(
-            String reason,
-            List<CheckSummary> checks,
-            ServiceAttributes attributes,
-            String agentAddress,
-            InstanceUsers users,
-            InstanceOverride override,
-            InstanceOrigin origin,
-            String node,
-            Doubt doubt) {
-        this(reason, checks, attributes, agentAddress, users, override, origin, node, doubt, Failure.NONE);
     }
 
     /** Creates the details of a confirmed record. */
@@ -59,47 +53,7 @@ public record InstanceDetails(
             InstanceOverride override,
             InstanceOrigin origin,
             String node) {
-        this(reason, checks, attributes, agentAddress, users, override, origin, node, Doubt.NONE);
-    }
-
-    /** @deprecated start from {@link #NONE} */
-    @Deprecated(since = "0.3.0")
-    public InstanceDetails(
-            String reason,
-            List<CheckSummary> checks,
-            String consul,
-            String agentAddress,
-            InstanceUsers users,
-            InstanceOverride override,
-            boolean external,
-            String node) {
-        this(reason, checks, AttributesJson.ofConsul(consul), agentAddress, users, override, originOf(external), node);
-    }
-
-    private static InstanceOrigin originOf(boolean external) {
-        return external ? InstanceOrigin.EXTERNAL : InstanceOrigin.AGENT;
-    }
-
-    /** Creates the details of an instance of an agent, without an override. */
-    public InstanceDetails(
-            String reason, List<CheckSummary> checks, String consul, String agentAddress, InstanceUsers users) {
-        this(reason, checks, consul, agentAddress, users, InstanceOverride.NONE, false, "");
-    }
-
-    /** Creates details without users. */
-    public InstanceDetails(String reason, List<CheckSummary> checks, String consul, String agentAddress) {
-        this(reason, checks, consul, agentAddress, InstanceUsers.NONE);
-    }
-
-    /** Creates details without the address of the agent. */
-    public InstanceDetails(String reason, List<CheckSummary> checks, String consul) {
-        this(reason, checks, consul, "");
-    }
-
-    /** @deprecated use {@link #attributes} */
-    @Deprecated(since = "0.3.0")
-    public String consul() {
-        return AttributesJson.consulText(attributes);
+        this(reason, checks, attributes, agentAddress, users, override, origin, node, Doubt.NONE, Failure.NONE);
     }
 
     public boolean external() {

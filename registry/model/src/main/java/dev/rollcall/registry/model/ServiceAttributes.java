@@ -7,7 +7,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields that a definition hands to its instance as one value. Later versions add components, so start from {@link #NONE}.
+ * The fields that a definition hands to its instance as one value. Start from {@link #NONE}.
  *
  * @param name the name as registered; empty if it is the label of the service
  * @param id the id as registered; empty if it is the label of the instance
@@ -37,37 +37,11 @@ public record ServiceAttributes(
         String eurekaExtension,
         String seenAs) {
     public static final ServiceAttributes NONE =
-            new ServiceAttributes("", "", null, false, "", Map.of(), List.of(), "", "");
+            new ServiceAttributes("", "", null, false, "", Map.of(), List.of(), "", "", WarmUp.NONE, "", "");
 
     public ServiceAttributes {
         ports = NamedPorts.copyOf(ports);
         checkTags = List.copyOf(checkTags);
-    }
-
-    /** Creates attributes without a warm-up and without an extension for Eureka. */
-    public ServiceAttributes(
-            String name,
-            String id,
-            @Nullable StatusWeights weights,
-            boolean addressInherited,
-            String consulExtension,
-            Map<String, Integer> ports,
-            List<String> checkTags,
-            String wanAddress,
-            String site) {
-        this(
-                name,
-                id,
-                weights,
-                addressInherited,
-                consulExtension,
-                ports,
-                checkTags,
-                wanAddress,
-                site,
-                WarmUp.NONE,
-                "",
-                "");
     }
 
     public ServiceAttributes withWarmUp(WarmUp newWarmUp) {

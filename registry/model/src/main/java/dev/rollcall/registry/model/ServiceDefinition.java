@@ -1,6 +1,5 @@
 package dev.rollcall.registry.model;
 
-import static dev.rollcall.registry.model.AttributesJson.ofConsul;
 import static dev.rollcall.registry.model.Validation.check;
 
 import dev.rollcall.common.text.Labels;
@@ -32,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  * @param checks health checks; the worst status counts
  * @param portCheck whether a service without checks of its status gets a TCP check on its port; if not, it is always passing
  */
-@SuppressWarnings("InlineMeSuggester")
 public record ServiceDefinition(
         String name,
         @Nullable String id,
@@ -87,44 +85,6 @@ public record ServiceDefinition(
         ServiceLimits.requireChecks(checks);
         checks = List.copyOf(checks);
         requireDistinctIds(name, checks);
-    }
-
-    /**
-     * Creates a definition that gets a TCP check on its port if it has no checks.
-     *
-     * @deprecated use {@link #named}
-     */
-    @Deprecated(since = "0.2.0")
-    public ServiceDefinition(
-            String name,
-            @Nullable String id,
-            @Nullable String address,
-            int port,
-            String zone,
-            int weight,
-            List<String> tags,
-            Map<String, String> meta,
-            int ttlSeconds,
-            List<CheckDefinition> checks) {
-        this(name, id, address, port, zone, weight, tags, meta, ttlSeconds, checks, true, "");
-    }
-
-    /** @deprecated use {@link #named} */
-    @Deprecated(since = "0.3.0")
-    public ServiceDefinition(
-            String name,
-            @Nullable String id,
-            @Nullable String address,
-            int port,
-            String zone,
-            int weight,
-            List<String> tags,
-            Map<String, String> meta,
-            int ttlSeconds,
-            List<CheckDefinition> checks,
-            boolean portCheck,
-            String consul) {
-        this(name, id, address, port, zone, weight, tags, meta, ttlSeconds, checks, portCheck, ofConsul(consul));
     }
 
     /** Like {@link #named}, for a name that need not be a DNS label, such as {@code Order_Service}. Keys use a derived label. */
@@ -208,18 +168,6 @@ public record ServiceDefinition(
     /** Returns the definition with another address. */
     public ServiceDefinition withAddress(String host) {
         return toBuilder().address(host).build();
-    }
-
-    /** @deprecated use {@link #attributes} */
-    @Deprecated(since = "0.3.0")
-    public String consul() {
-        return AttributesJson.consulText(attributes);
-    }
-
-    /** @deprecated use {@link #toBuilder} and {@link Builder#attributes} */
-    @Deprecated(since = "0.3.0")
-    public ServiceDefinition withConsul(String json) {
-        return toBuilder().consul(json).build();
     }
 
     /** Returns the definition with other checks. */
@@ -410,12 +358,6 @@ public record ServiceDefinition(
         public Builder attributes(UnaryOperator<ServiceAttributes> change) {
             attributes = change.apply(attributes);
             return this;
-        }
-
-        /** @deprecated use {@link #attributes} */
-        @Deprecated(since = "0.3.0")
-        public Builder consul(String json) {
-            return attributes(given -> AttributesJson.withConsul(given, json));
         }
 
         public ServiceDefinition build() {

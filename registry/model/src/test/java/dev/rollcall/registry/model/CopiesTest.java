@@ -59,7 +59,8 @@ class CopiesTest {
                     DRAIN,
                     InstanceOrigin.EXTERNAL,
                     new NodeState("", Map.of("rack", "1"), Map.of(), List.of()).encode(),
-                    Doubt.LEASE_EXPIRED));
+                    Doubt.LEASE_EXPIRED,
+                    Failure.NONE));
 
     private static ServiceAttributes filledAttributes() {
         RecordComponent[] fields = ServiceAttributes.class.getRecordComponents();

@@ -33,7 +33,8 @@ class InstanceRecordTest {
                 .address("10.0.0.7", 80)
                 .status(Status.WARNING)
                 .weight(1_000)
-                .details(new InstanceDetails("", List.of(), "{\"weights\":{\"Passing\":10,\"Warning\":2}}"))
+                .details(InstanceDetails.NONE.withAttributes(
+                        ServiceAttributes.NONE.withWeights(new StatusWeights(10, 2))))
                 .build();
         assertEquals(200, InstanceRecord.publicView(warning).getInteger("weight"));
         assertEquals(
@@ -67,10 +68,10 @@ class InstanceRecordTest {
     @Test
     void detailsAreOptionalFields() {
         Instance critical = ORDERS_1.withStatus(Status.CRITICAL)
-                .withDetails(new InstanceDetails(
-                        "http://10.0.0.7:8080/health: HTTP 503",
-                        List.of(new CheckSummary("1", "health", "http", Status.CRITICAL)),
-                        "{\"id\":\"Orders_1\"}"));
+                .withDetails(InstanceDetails.NONE
+                        .withAttributes(ServiceAttributes.NONE.withNames("", "Orders_1"))
+                        .withReason("http://10.0.0.7:8080/health: HTTP 503")
+                        .withChecks(List.of(new CheckSummary("1", "health", "http", Status.CRITICAL))));
         String record = InstanceRecord.encode(critical).encode();
 
         assertEquals(
@@ -91,8 +92,8 @@ class InstanceRecordTest {
 
     @Test
     void warningWeightOfConsulAppliesInStatusWarning() {
-        Instance weighted =
-                ORDERS_1.withDetails(new InstanceDetails("", List.of(), "{\"weights\":{\"Passing\":1,\"Warning\":3}}"));
+        Instance weighted = ORDERS_1.withDetails(
+                InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withWeights(new StatusWeights(1, 3))));
 
         assertEquals(100, weighted.effectiveWeight());
         assertEquals(300, weighted.withStatus(Status.WARNING).effectiveWeight());
@@ -207,8 +208,10 @@ class InstanceRecordTest {
                 check -> service.check(CheckDefinition.tcp("h:1").id(check.id()).name(text + "nn")));
         ServiceDefinition definition = service.build();
         Instance largest = Instance.of(definition, Status.CRITICAL, new AgentIdentity("n1", 1))
-                .withDetails(
-                        new InstanceDetails("x".repeat(8_600), checks, "").withAttributes(definition.attributes()));
+                .withDetails(InstanceDetails.NONE
+                        .withReason("x".repeat(8_600))
+                        .withChecks(checks)
+                        .withAttributes(definition.attributes()));
 
         assertEquals(
                 largest,

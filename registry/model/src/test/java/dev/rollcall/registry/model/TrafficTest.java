@@ -2,7 +2,6 @@ package dev.rollcall.registry.model;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.vertx.core.json.JsonObject;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -28,11 +27,8 @@ class TrafficTest {
                 .address("10.0.0.1", 80)
                 .status(Status.WARNING)
                 .weight(weight)
-                .details(new InstanceDetails(
-                        "",
-                        List.of(),
-                        JsonObject.of("weights", JsonObject.of("Passing", passing, "Warning", warning))
-                                .encode()))
+                .details(InstanceDetails.NONE.withAttributes(
+                        ServiceAttributes.NONE.withWeights(new StatusWeights(passing, warning))))
                 .build();
         if (override != 0) {
             InstanceOverride.Origin origin = new InstanceOverride.Origin("", "", "n1", Instant.EPOCH, null);

@@ -4,10 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.consul.http.ConsulFixture.Response;
-import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonArray;
@@ -33,7 +34,7 @@ class ConsulRoutesTest {
         String claims = """
         {"name":"orders","weights":{"Passing":2.0,"warning":"x"},"taggedAddresses":{"a":{"Port":100.0,"address":7}}}""";
         agent.put(ConsulFixture.instance("shop", "s1", Status.PASSING, List.of("other"), Map.of())
-                .withDetails(new InstanceDetails("", List.of(), claims)));
+                .withDetails(InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withConsulExtension(claims))));
 
         JsonObject services = agent.get("/v1/catalog/services").body().toJsonObject();
         assertEquals(JsonArray.of("v1"), services.getJsonArray("orders"));
@@ -62,8 +63,8 @@ class ConsulRoutesTest {
     @Test
     void returnsNodeServiceAndChecks() {
         agent.put(ConsulFixture.instance("orders", "o1", Status.PASSING, List.of("v1"), Map.of("k", "v"))
-                .withDetails(new InstanceDetails(
-                        "", List.of(new CheckSummary("service:o1", "", "http", Status.PASSING)), "")));
+                .withDetails(InstanceDetails.NONE.withChecks(
+                        List.of(new CheckSummary("service:o1", "", "http", Status.PASSING)))));
         Response response = agent.get("/v1/health/service/orders");
         long index = response.index();
         String expected =
@@ -92,11 +93,9 @@ class ConsulRoutesTest {
 
     @Test
     void returnsOriginalNamesAndIds() {
-        InstanceDetails details = new InstanceDetails(
-                "",
-                List.of(),
-                "{\"name\":\"My_App\",\"id\":\"My_App:8080\",\"weights\":{\"Passing\":5,\"Warning\":2}}");
-        agent.put(ConsulFixture.instance(DerivedLabel.of("My_App"), "x", Status.PASSING, List.of(), Map.of())
+        InstanceDetails details = InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withConsulExtension(
+                "{\"name\":\"My_App\",\"id\":\"My_App:8080\",\"weights\":{\"Passing\":5,\"Warning\":2}}"));
+        agent.put(ConsulFixture.instance(Labels.of("My_App"), "x", Status.PASSING, List.of(), Map.of())
                 .withDetails(details));
         JsonObject service = agent.get("/v1/catalog/service/my_app").array().getJsonObject(0);
         assertEquals("My_App", service.getString("ServiceName"));
@@ -111,7 +110,8 @@ class ConsulRoutesTest {
     void toleratesUnexpectedAttributes() {
         for (String consul : List.of("{\"name\":7,\"region\":[]}", "{}")) {
             agent.put(ConsulFixture.instance("orders", "o1", Status.PASSING, List.of(), Map.of())
-                    .withDetails(new InstanceDetails("", List.of(), consul)));
+                    .withDetails(
+                            InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withConsulExtension(consul))));
             assertEquals(List.of("o1"), agent.filtered("/v1/health/service/orders", "", ""));
         }
     }

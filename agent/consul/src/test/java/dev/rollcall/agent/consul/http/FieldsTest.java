@@ -11,6 +11,7 @@ import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.buffer.Buffer;
@@ -231,7 +232,8 @@ class FieldsTest {
 
     @Test
     void aStoredTableOfFormerCheckNumbersIsHarmless() {
-        InstanceDetails details = new InstanceDetails("", List.of(), "{\"renumbered\":{\"2\":1}}");
+        InstanceDetails details = InstanceDetails.NONE.withAttributes(
+                ServiceAttributes.NONE.withConsulExtension("{\"renumbered\":{\"2\":1}}"));
         agent.put(ConsulFixture.instance("former", "a", Status.PASSING, List.of(), Map.of())
                 .withDetails(details));
 

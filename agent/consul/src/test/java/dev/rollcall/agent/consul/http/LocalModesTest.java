@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.consul.http.ConsulFixture.Response;
-import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.util.List;
@@ -53,7 +53,7 @@ class LocalModesTest {
     @Test
     void deregistersServiceThatHasIdOfConfiguredOne() {
         ServiceDefinition saved = ServiceDefinition.named("db")
-                .id(DerivedLabel.ofInstance("db-1", "n1"))
+                .id(Labels.ofInstance("db-1", "n1"))
                 .port(1)
                 .withoutPortCheck()
                 .attributes(none -> none.withNames("", "db-1"))

@@ -8,7 +8,7 @@ import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.TestBuild;
 import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.dns.DerivedLabel;
+import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -305,7 +305,7 @@ class AccessTableIT {
             HttpResponse<String> response = sender.send(
                     who,
                     port,
-                    row.request().replace("AGENT", name).replace("INSTANCE", DerivedLabel.ofInstance("pay-1", name)));
+                    row.request().replace("AGENT", name).replace("INSTANCE", Labels.ofInstance("pay-1", name)));
             int status = response.statusCode();
             changed = write && !state().equals(before);
             if (status == 401

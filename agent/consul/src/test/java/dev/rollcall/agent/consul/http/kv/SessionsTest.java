@@ -304,7 +304,7 @@ class SessionsTest {
         Instance instance = Instance.builder("t", node, new AgentIdentity(node, 1))
                 .address("10.0.0.1", 80)
                 .status(status)
-                .details(new InstanceDetails("", List.of(new CheckSummary("service:t", "", "ttl", status)), ""))
+                .details(InstanceDetails.NONE.withChecks(List.of(new CheckSummary("service:t", "", "ttl", status))))
                 .build();
         String record = InstanceRecord.encode(instance).encode();
         long revision = Await.value(agent.store.put(InstanceRecord.instanceKey("t", node), record))

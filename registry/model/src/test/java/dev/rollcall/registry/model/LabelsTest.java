@@ -1,19 +1,19 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.registry.model;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.common.text.Labels;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-class DerivedLabelTest {
+class LabelsTest {
     @Test
     void keepsLegalNames() {
-        assertEquals("orders-1", DerivedLabel.of("orders-1"));
-        assertEquals("orders", DerivedLabel.of("Orders"));
+        assertEquals("orders-1", Labels.of("orders-1"));
+        assertEquals("orders", Labels.of("Orders"));
     }
 
     @Test
@@ -31,11 +31,11 @@ class DerivedLabelTest {
                 "");
         Set<String> labels = new HashSet<>();
         for (String name : names) {
-            String label = DerivedLabel.of(name);
+            String label = Labels.of(name);
             assertTrue(DnsLabel.isLegal(label), label);
             assertTrue(labels.add(label), label);
         }
-        assertTrue(DerivedLabel.of("my_app:8080").startsWith("my-app-8080-"));
-        assertEquals(DerivedLabel.of("my_app"), DerivedLabel.of("My_App"));
+        assertTrue(Labels.of("my_app:8080").startsWith("my-app-8080-"));
+        assertEquals(Labels.of("my_app"), Labels.of("My_App"));
     }
 }
