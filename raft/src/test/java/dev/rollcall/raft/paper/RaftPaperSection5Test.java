@@ -14,7 +14,6 @@ import dev.rollcall.raft.core.ProgressState;
 import dev.rollcall.raft.core.RaftConfig;
 import dev.rollcall.raft.core.RaftStatus;
 import dev.rollcall.raft.core.Role;
-import dev.rollcall.raft.scenario.Scenarios;
 import dev.rollcall.raft.sim.DurableLog;
 import dev.rollcall.raft.testcluster.TestCluster;
 import dev.rollcall.raft.testcluster.TestMember;
@@ -225,11 +224,6 @@ class RaftPaperSection5Test {
         }
 
         @Test
-        void singleServerWinsByItself() {
-            Scenarios.play("single_node");
-        }
-
-        @Test
         void eachServerVotesForAtMostOneCandidateFirstComeFirstServed() {
             TestCluster cluster = TestCluster.of(3);
             cluster.member(2).receive(new Message.VoteRequest(3, 2, 1, 0, 0, false));
@@ -239,16 +233,6 @@ class RaftPaperSection5Test {
                     sentMessages(cluster).stream()
                             .sorted((a, b) -> Long.compare(a.to(), b.to()))
                             .toList());
-        }
-
-        @Test
-        void voteSurvivesARestart() {
-            Scenarios.play("vote_restart_same_term");
-        }
-
-        @Test
-        void newLeaderNotifiesAllMembersAtOnce() {
-            Scenarios.play("three_nodes");
         }
 
         @ParameterizedTest
@@ -269,11 +253,6 @@ class RaftPaperSection5Test {
             one.receive(new Message.AppendRequest(3, 1, TERM, 1, 1, 1, List.of()));
             assertEquals(Role.CANDIDATE, one.role());
             assertTrue(sentMessages(cluster).contains(new Message.HeartbeatResponse(1, 3, TERM + 1, 0)));
-        }
-
-        @Test
-        void splitVoteEndsWithANewTerm() {
-            Scenarios.play("split_vote");
         }
 
         @Test
@@ -439,16 +418,6 @@ class RaftPaperSection5Test {
         }
 
         @Test
-        void leaderRepairsEveryLogOfFigure7() {
-            Scenarios.play("figure_7");
-        }
-
-        @Test
-        void conflictBackoffTakesOneStepPerTerm() {
-            Scenarios.play("conflict_backoff_long");
-        }
-
-        @Test
         void leaderNeverOverwritesItsOwnLog() {
             TestCluster cluster = TestCluster.ledByFirst(3);
             cluster.member(1).propose("a");
@@ -479,16 +448,6 @@ class RaftPaperSection5Test {
             memberWithLog(cluster, 2, TERM, 1, 2, 2)
                     .receive(new Message.VoteRequest(1, 2, TERM, lastIndex, lastTerm, false));
             assertEquals(List.of(new Message.VoteResponse(2, 1, TERM, granted)), sentMessages(cluster));
-        }
-
-        @Test
-        void upToDateComparisonMatchesFigure7() {
-            Scenarios.play("vote_up_to_date");
-        }
-
-        @Test
-        void entriesOfEarlierTermsAreNotCommittedByCountingReplicas() {
-            Scenarios.play("figure_8");
         }
 
         @Test
@@ -528,34 +487,6 @@ class RaftPaperSection5Test {
             cluster.heal();
             cluster.run(40);
             cluster.members().forEach(m -> assertEquals(List.of("kept"), m.appliedCommands()));
-        }
-    }
-
-    @Nested
-    class Section55FollowerAndCandidateCrashes {
-        @Test
-        void leaderRetriesUntilACrashedServerRestarts() {
-            Scenarios.play("follower_disk_error");
-        }
-
-        @Test
-        void crashBeforeTheEntryIsDurable() {
-            Scenarios.play("crash_before_persist");
-        }
-
-        @Test
-        void crashAfterTheEntryIsDurableBeforeTheResponse() {
-            Scenarios.play("crash_after_persist_before_send");
-        }
-
-        @Test
-        void crashAfterTheResponse() {
-            Scenarios.play("crash_after_send");
-        }
-
-        @Test
-        void allServersCrashAtOnce() {
-            Scenarios.play("all_crash_at_once");
         }
     }
 

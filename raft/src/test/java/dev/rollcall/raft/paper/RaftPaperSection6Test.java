@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.raft.core.Membership;
 import dev.rollcall.raft.core.MembershipChange;
 import dev.rollcall.raft.core.Message;
-import dev.rollcall.raft.scenario.Scenarios;
 import dev.rollcall.raft.testcluster.TestCluster;
 import dev.rollcall.raft.testcluster.TestMember;
 import java.util.List;
@@ -99,36 +98,6 @@ class RaftPaperSection6Test {
     }
 
     @Test
-    void leaderMayCrashInAnyPhase() {
-        Scenarios.play("joint_leader_crash_each_phase");
-    }
-
-    @Test
-    void newServersJoinAsLearnersFirst() {
-        Scenarios.play("add_learner_promote");
-    }
-
-    @Test
-    void newVoterWithoutLogBlocksCommits() {
-        Scenarios.play("one_to_two_nodes");
-    }
-
-    @Test
-    void leaderOutsideTheNewConfigurationStepsDownOnceItIsCommitted() {
-        Scenarios.play("joint_replace_leader");
-    }
-
-    @Test
-    void leaderOutsideTheNewConfigurationDoesNotCountItself() {
-        Scenarios.play("remove_leader_uncommitted");
-    }
-
-    @Test
-    void removedServersCannotDisruptTheCluster() {
-        Scenarios.play("disruptive_removed_node");
-    }
-
-    @Test
     void voteRequestsAreIgnoredDuringLeaderContact() {
         TestCluster cluster = TestCluster.ledByFirst(3);
         cluster.run(3);
@@ -137,15 +106,5 @@ class RaftPaperSection6Test {
         cluster.member(2).tick(10);
         cluster.member(2).receive(new Message.VoteRequest(3, 2, 7, 100, 6, false));
         assertEquals(7, cluster.member(2).term());
-    }
-
-    @Test
-    void configurationsAreEntriesOfTheLog() {
-        Scenarios.play("add_one");
-    }
-
-    @Test
-    void overwrittenChangeNeverTakesEffect() {
-        Scenarios.play("conf_truncated_reverts");
     }
 }

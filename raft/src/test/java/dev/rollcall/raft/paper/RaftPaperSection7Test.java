@@ -9,7 +9,6 @@ import dev.rollcall.raft.core.Message;
 import dev.rollcall.raft.core.RaftInvariantException;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SnapshotMeta;
-import dev.rollcall.raft.scenario.Scenarios;
 import dev.rollcall.raft.testcluster.TestCluster;
 import dev.rollcall.raft.testcluster.TestMember;
 import java.util.List;
@@ -69,16 +68,6 @@ class RaftPaperSection7Test {
     }
 
     @Test
-    void snapshotHoldsTheConfiguration() {
-        Scenarios.play("snapshot_carries_conf");
-    }
-
-    @Test
-    void followerBehindTheTruncatedLogReceivesASnapshot() {
-        Scenarios.play("slow_follower_after_compaction");
-    }
-
-    @Test
     void newServerReceivesASnapshot() {
         TestCluster cluster = new TestCluster(Membership.ofVoters(1L, 2L, 3L), c -> c, 4L);
         cluster.elect(1);
@@ -125,11 +114,6 @@ class RaftPaperSection7Test {
     }
 
     @Test
-    void olderSnapshotIsNotInstalled() {
-        Scenarios.play("snapshot_behind_commit");
-    }
-
-    @Test
     void chunksCountAsLeaderContact() {
         TestCluster cluster = TestCluster.ledByFirst(3);
         TestMember three = cluster.member(3);
@@ -153,12 +137,6 @@ class RaftPaperSection7Test {
         SnapshotMeta snapshot = new SnapshotMeta(9, 1, Membership.ofVoters(1L, 2L, 3L), 1_000, 1);
         three.receive(new Message.SnapshotOffer(1, 3, 1, snapshot));
         assertEquals(List.of(new Message.HeartbeatResponse(3, 1, 4, 0)), cluster.intercept());
-    }
-
-    @Test
-    void transferIsOrderedAndResumable() {
-        Scenarios.play("snapshot_interrupted");
-        Scenarios.play("snapshot_duplicate");
     }
 
     @Test

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.raft.core.EntryKind;
 import dev.rollcall.raft.core.ProposeResult;
-import dev.rollcall.raft.scenario.Scenarios;
 import dev.rollcall.raft.testcluster.TestCluster;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -26,16 +25,6 @@ class RaftPaperSection8Test {
         TestCluster cluster = TestCluster.ledByFirst(3);
         assertEquals(EntryKind.NOOP, cluster.member(3).disk().entry(1).kind());
         assertEquals(1, cluster.member(3).disk().entry(1).term());
-    }
-
-    @Test
-    void readsWaitUntilTheEmptyEntryIsCommitted() {
-        Scenarios.play("readindex_before_first_commit");
-    }
-
-    @Test
-    void leaderConfirmsItsLeadershipBeforeServingReads() {
-        Scenarios.play("readindex_partitioned_leader");
     }
 
     @Test

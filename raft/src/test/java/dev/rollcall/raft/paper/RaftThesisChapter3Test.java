@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.raft.core.HardState;
 import dev.rollcall.raft.core.Message;
 import dev.rollcall.raft.core.ProposeResult;
-import dev.rollcall.raft.scenario.Scenarios;
 import dev.rollcall.raft.testcluster.TestCluster;
 import dev.rollcall.raft.testcluster.TestMember;
 import java.util.List;
@@ -25,11 +24,6 @@ class RaftThesisChapter3Test {
         two.releaseDisk();
         assertEquals(new HardState(3, 1, 0), two.disk().hardState());
         assertEquals(2, cluster.intercept().size());
-    }
-
-    @Test
-    void section38ServerCannotBeMadeToVoteTwiceByRestarting() {
-        Scenarios.play("vote_restart_same_term");
     }
 
     @Test
@@ -55,31 +49,11 @@ class RaftThesisChapter3Test {
     }
 
     @Test
-    void section39LeaderWithAStalledDiskStepsDown() {
-        Scenarios.play("leader_disk_stalls");
-    }
-
-    @Test
     void section310PriorLeaderStopsAcceptingRequests() {
         TestCluster cluster = TestCluster.ledByFirst(3);
         cluster.lose(m -> m instanceof Message.TimeoutNow);
         cluster.member(1).step(() -> cluster.member(1).driver().transferLeadership(2));
         assertEquals(ProposeResult.TRANSFERRING, cluster.member(1).propose("a"));
-    }
-
-    @Test
-    void section310TargetIsBroughtUpToDateFirst() {
-        Scenarios.play("transfer_target_behind");
-    }
-
-    @Test
-    void section310TargetCampaignsAtOnceAndWins() {
-        Scenarios.play("transfer_ok");
-    }
-
-    @Test
-    void section310TransferTimesOut() {
-        Scenarios.play("transfer_target_dead");
     }
 
     @Test

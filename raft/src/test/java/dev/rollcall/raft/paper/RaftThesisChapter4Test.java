@@ -8,7 +8,6 @@ import dev.rollcall.raft.core.Membership;
 import dev.rollcall.raft.core.MembershipChange;
 import dev.rollcall.raft.core.Message;
 import dev.rollcall.raft.core.Role;
-import dev.rollcall.raft.scenario.Scenarios;
 import dev.rollcall.raft.testcluster.TestCluster;
 import dev.rollcall.raft.testcluster.TestMember;
 import java.util.List;
@@ -19,33 +18,6 @@ import org.junit.jupiter.api.Test;
  * changes.
  */
 class RaftThesisChapter4Test {
-    @Test
-    void section41OneServerIsAddedDirectly() {
-        Scenarios.play("add_one");
-    }
-
-    @Test
-    void section41OneServerIsRemovedDirectly() {
-        Scenarios.play("remove_one");
-    }
-
-    @Test
-    void section41ChangesAreSerialized() {
-        Scenarios.play("conf_before_first_commit_refused");
-    }
-
-    @Test
-    void section41ConcurrentChangesOfTwoLeadersAreSafe() {
-        Scenarios.play("ongaro_add_remove");
-        Scenarios.play("ongaro_two_adds");
-        Scenarios.play("ongaro_two_removes");
-    }
-
-    @Test
-    void section41UncommittedConfigurationMayBeOverwritten() {
-        Scenarios.play("conf_truncated_reverts");
-    }
-
     @Test
     void section41ServersAcceptLeadersOutsideTheirConfiguration() {
         // A new member has an empty configuration and must accept entries from an unknown leader.
@@ -74,12 +46,6 @@ class RaftThesisChapter4Test {
     }
 
     @Test
-    void section421NewServersCatchUpAsLearners() {
-        Scenarios.play("add_learner_promote");
-        Scenarios.play("add_several_learners");
-    }
-
-    @Test
     void section421LearnersDoNotCountTowardsAQuorum() {
         TestCluster cluster = new TestCluster(Membership.of(List.of(1L, 2L), List.of(3L, 4L, 5L)), c -> c);
         cluster.elect(1);
@@ -89,21 +55,6 @@ class RaftThesisChapter4Test {
         assertEquals(List.of(), cluster.member(1).appliedCommands());
         cluster.member(1).tick(20);
         assertFalse(cluster.member(1).leads());
-    }
-
-    @Test
-    void section422RemovedLeaderStepsDownAfterCommit() {
-        Scenarios.play("remove_leader");
-    }
-
-    @Test
-    void section422RemovedLeaderIsNotCounted() {
-        Scenarios.play("remove_leader_uncommitted");
-    }
-
-    @Test
-    void section423RemovedServersDoNotDisruptTheCluster() {
-        Scenarios.play("disruptive_removed_node");
     }
 
     @Test
@@ -120,18 +71,6 @@ class RaftThesisChapter4Test {
         cluster.settle();
         assertTrue(cluster.member(1).leads());
         assertEquals(1, cluster.member(4).term());
-    }
-
-    @Test
-    void section423TransferOverridesLeaderContact() {
-        Scenarios.play("transfer_ok");
-    }
-
-    @Test
-    void section43ArbitraryChangesNeedBothMajorities() {
-        Scenarios.play("joint_add_two");
-        Scenarios.play("joint_replace_leader");
-        Scenarios.play("joint_leader_crash_each_phase");
     }
 
     @Test

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.rollcall.raft.core.Message;
 import dev.rollcall.raft.core.ProposeResult;
-import dev.rollcall.raft.scenario.Scenarios;
 import dev.rollcall.raft.testcluster.TestCluster;
 import org.junit.jupiter.api.Test;
 
@@ -22,12 +21,6 @@ class RaftThesisChapter6Test {
     }
 
     @Test
-    void section62LeaderWithoutQuorumContactStepsDown() {
-        Scenarios.play("checkquorum_step_down");
-        Scenarios.play("asymmetric_leader_cannot_receive");
-    }
-
-    @Test
     void section62FollowersClearTheLeaderAfterATimeoutOrANewTerm() {
         TestCluster cluster = TestCluster.ledByFirst(3);
         cluster.isolate(3L);
@@ -35,11 +28,6 @@ class RaftThesisChapter6Test {
         assertEquals(0, cluster.member(3).leader());
         cluster.member(2).receive(new Message.VoteResponse(3, 2, 9, false));
         assertEquals(0, cluster.member(2).leader());
-    }
-
-    @Test
-    void section64LeaderFirstCommitsAnEntryOfItsTerm() {
-        Scenarios.play("readindex_before_first_commit");
     }
 
     @Test
@@ -55,14 +43,6 @@ class RaftThesisChapter6Test {
     }
 
     @Test
-    void section64LeaderConfirmsItsLeadershipWithAQuorum() {
-        Scenarios.play("readindex_partitioned_leader");
-        Scenarios.play("readindex_duplicate_acks");
-        Scenarios.play("readindex_leader_change_race");
-        Scenarios.play("pause_leader_sigstop");
-    }
-
-    @Test
     void section64EarlierResponsesDoNotConfirmARead() {
         TestCluster cluster = TestCluster.ledByFirst(5);
         cluster.run(5);
@@ -73,16 +53,6 @@ class RaftThesisChapter6Test {
     }
 
     @Test
-    void section64ReadWaitsForTheStateMachine() {
-        Scenarios.play("follower_read_waits_apply");
-    }
-
-    @Test
-    void section64WaitingReadsShareOneRound() {
-        Scenarios.play("reads_share_a_round");
-    }
-
-    @Test
     void section64FollowersForwardReadsToTheLeader() {
         TestCluster cluster = TestCluster.ledByFirst(3);
         cluster.member(1).propose("a");
@@ -90,11 +60,5 @@ class RaftThesisChapter6Test {
         cluster.member(2).read(1);
         cluster.settle();
         assertEquals(2L, cluster.member(2).readResult(1));
-        Scenarios.play("follower_read_request_lost");
-    }
-
-    @Test
-    void section64ReadsAfterARestartSeeAcknowledgedWrites() {
-        Scenarios.play("read_after_restart");
     }
 }

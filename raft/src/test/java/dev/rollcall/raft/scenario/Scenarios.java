@@ -6,11 +6,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Runs the scenarios in {@code src/test/resources/scenarios}, or records their current output. */
-public final class Scenarios {
+final class Scenarios {
     private static final Path FOLDER = Path.of("src/test/resources/scenarios");
 
     private static final String ENDING = ".txt";
@@ -22,31 +21,14 @@ public final class Scenarios {
 
     /** Returns all scenarios, by folder and name. */
     static List<Scenario> all() {
-        return files(name -> name.endsWith(ENDING));
-    }
-
-    private static List<Scenario> files(Predicate<String> named) {
         try (Stream<Path> found = Files.walk(FOLDER)) {
-            return found.filter(f -> named.test(f.getFileName().toString()))
+            return found.filter(f -> f.toString().endsWith(ENDING))
                     .sorted()
                     .map(Scenario::read)
                     .toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    /**
-     * Runs the scenario with this name.
-     *
-     * @throws AssertionError if the output differs from the expected one
-     */
-    public static void play(String name) {
-        List<Scenario> found = files((name + ENDING)::equals);
-        if (found.size() != 1) {
-            throw new IllegalArgumentException(found.size() + " scenarios have the name " + name);
-        }
-        play(found.get(0), WRITE);
     }
 
     /** @param write whether to record the output instead of comparing it */
