@@ -20,7 +20,7 @@ final class HeapSize {
     private static final String FREE_MIN = "MinHeapFreeRatio";
     private static final String FREE_MAX = "MaxHeapFreeRatio";
     /** Most free space in the old generation, unless that is less than {@link #FREE_PERCENT_MIN}. */
-    static final long FREE_BYTES = 40L << 20;
+    private static final long FREE_BYTES = 40L << 20;
 
     private static final int FREE_PERCENT_MAX = 75;
     private static final int FREE_PERCENT_MIN = 40;
@@ -65,7 +65,7 @@ final class HeapSize {
      * @param usedBytes old generation in use, as an estimate of the live data after the next full collection. It includes
      *     garbage, so the heap rather becomes too small, which the following collection corrects
      */
-    static int freePercent(long usedBytes) {
+    private static int freePercent(long usedBytes) {
         long percent = FREE_BYTES * 100 / (usedBytes + FREE_BYTES);
         return (int) Math.max(FREE_PERCENT_MIN, Math.min(percent, FREE_PERCENT_MAX));
     }

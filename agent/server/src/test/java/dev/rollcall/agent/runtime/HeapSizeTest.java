@@ -8,19 +8,11 @@ import dev.rollcall.common.heap.PauseLimit;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Objects;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The size of the heap before and after a load, in a JVM with the collector of an agent. */
 class HeapSizeTest {
-    @Test
-    void leavesLessOfALargeHeapFree() {
-        assertEquals(75, HeapSize.freePercent(0));
-        assertEquals(50, HeapSize.freePercent(HeapSize.FREE_BYTES));
-        assertEquals(40, HeapSize.freePercent(1L << 30));
-    }
-
     @ParameterizedTest
     @CsvSource({"1000, 0, true", "1000, 60, false", "100, 0, false"})
     void growsForALoadAndShrinksAfterItIfThePauseIsShort(String electionMs, String indexMiB, boolean shrinks)

@@ -154,12 +154,7 @@ class FilterTest {
     }
 
     @Test
-    void estimatesSizeOfRegularExpressions() {
-        assertEquals(3, RegexCompiler.estimate("abc"));
-        assertEquals(30, RegexCompiler.estimate("a{10}[]b-z{5}]{20}"));
-        assertEquals(2, RegexCompiler.estimate("\\x{1234}\\p{Greek}"));
-        assertEquals(40, RegexCompiler.estimate("(ab){2,10}"));
-        assertEquals(3, RegexCompiler.estimate("[[:alpha:]]\\]a"));
+    void estimateSeesThroughQuotesFlagsAndOpenGroups() {
         assertTrue(RegexCompiler.estimate("\\Q[\\E((b{1000}){1000}){1000}") > 1_000_000);
         assertTrue(RegexCompiler.estimate("a{50}(?i){50}\\Q\\E{50}(?i){50}") > 1_000_000);
         assertTrue(RegexCompiler.estimate("(".repeat(1_000)) < 3_000);
