@@ -18,8 +18,12 @@
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent</artifactId>
-      <version>${project.version}</version>
+      <artifactId>rollcall-agent-server</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-cli</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

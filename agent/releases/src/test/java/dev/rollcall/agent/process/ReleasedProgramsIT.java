@@ -63,7 +63,10 @@ class ReleasedProgramsIT {
 
     @Test
     void gatewayCompilesAndRoutes(@TempDir Path directory) throws Exception {
-        Path sources = Release.LAST.tree().resolve("sidecar-examples/src/main/java");
+        List<String> sources = files(Release.LAST.tree().resolve("sidecar-examples/src/main/java"), ".java").stream()
+                // The demo is a command of the product, and uses its internal classes.
+                .filter(file -> !file.contains(File.separator + "demo" + File.separator))
+                .toList();
         Path classes = compile(sources, libraries(Release.CHECKOUT), directory.resolve("classes"));
         assertGatewayRoutes(classes, directory);
     }
@@ -78,7 +81,7 @@ class ReleasedProgramsIT {
     /** The programs follow the manual of the release. {@link SecureUpgradeIT} runs the other one. */
     @Test
     void programOfTheGuideCompilesAndItsOldClassesRun(@TempDir Path directory) throws Exception {
-        Path sources = Release.CHECKOUT.resolve("agent/releases/src/test/resources/programs");
+        List<String> sources = files(Release.CHECKOUT.resolve("agent/releases/src/test/resources/programs"), ".java");
         // The resolver leaves it to the program to depend on Micrometer.
         String micrometer = files(Release.LAST.jar().resolveSibling("lib"), ".jar").stream()
                 .filter(jar -> jar.contains("micrometer"))
@@ -138,10 +141,10 @@ class ReleasedProgramsIT {
                 .collect(Collectors.joining(File.pathSeparator));
     }
 
-    private static Path compile(Path sources, String libraries, Path classes) throws IOException {
+    private static Path compile(List<String> sources, String libraries, Path classes) throws IOException {
         List<String> arguments = new ArrayList<>(
                 List.of("-proc:none", "-encoding", "UTF-8", "-cp", libraries, "-d", classes.toString()));
-        arguments.addAll(files(sources, ".java"));
+        arguments.addAll(sources);
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         int status = ToolProvider.getSystemJavaCompiler().run(null, output, output, arguments.toArray(String[]::new));
         assertEquals(0, status, output.toString(UTF_8));
