@@ -226,7 +226,7 @@ final class AuthCommand {
             grant(user, "agents-" + user);
         }
 
-        /** A role of 0.2.0 includes the agent records of all its users. Each user gets its own before the role loses them. */
+        /** Stored form: a role of 0.2.0 includes the agent records of all its users. Each user gets its own before the role loses them. */
         private void separateAgentRecords(String role) {
             for (Permission permission : permissionsOf(role)) {
                 Matcher records = AGENT_RECORDS.matcher(permission.getKey().toStringUtf8());

@@ -97,14 +97,9 @@ final class FailoverCommand extends RemoteCommand implements Runnable {
         }
         printResult(result.source(), table(rules));
         out().flush();
-        List<JsonReader> active = rules.stream()
+        rules.stream()
                 .filter(one -> !one.child("failover").texts("to").isEmpty())
-                .toList();
-        active.forEach(one -> RuleChecks.ofFailover(one, http::getOrEmpty).forEach(this::report));
-        if (!active.isEmpty()) {
-            RuleChecks.ofOldAgents(http.getOrEmpty("/v1/agents").children("agents"))
-                    .forEach(this::report);
-        }
+                .forEach(one -> RuleChecks.ofFailover(one, http::getOrEmpty).forEach(this::report));
         boolean unused = result.number("localEndpoints") == 0
                 && result.texts("failedOverTo").isEmpty();
         if (service != null && !sites.isEmpty() && unused) {

@@ -37,13 +37,7 @@ final class HandoverCommand extends RemoteCommand implements Runnable {
         try {
             result = agentHttp().send("POST", "/v1/agent/handover", request.encode(), "agent", TIMEOUT);
         } catch (CommandException e) {
-            throw switch (e.httpStatus()) {
-                case 400 -> usage(e.line());
-                case 404 ->
-                    new CommandException(
-                            "this agent is older than 0.3.0 and has no handover: its stop drains its services");
-                default -> e;
-            };
+            throw e.httpStatus() == 400 ? usage(e.line()) : e;
         }
         String agent = result.text("agent");
         String text = undo

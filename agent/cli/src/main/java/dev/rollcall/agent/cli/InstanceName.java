@@ -52,7 +52,7 @@ record InstanceName(String service, String id) {
         return !id.isEmpty();
     }
 
-    /** Returns the label of the service, which agents of all releases take. */
+    /** Returns the DNS label of the service. */
     String label() {
         return Labels.of(service);
     }

@@ -6,7 +6,6 @@ import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -63,13 +62,7 @@ final class ProtectCommand extends RemoteCommand implements Runnable {
                 below == null ? "" : JsonObject.of("below", percent(below)).encode();
         AgentHttp http = agentHttp();
         String path = name.requireWhole(http).servicePath() + "/protect";
-        try {
-            return http.send(method, path, body, "below", AgentHttp.OWNER_TIMEOUT);
-        } catch (CommandException e) {
-            throw e.httpStatus() == 404 || e.httpStatus() == 405
-                    ? new CommandException("the agent is older than 0.5.0 and lacks this rule: upgrade it")
-                    : e;
-        }
+        return http.send(method, path, body, "below", AgentHttp.OWNER_TIMEOUT);
     }
 
     private void print(String name, JsonReader result) {
@@ -85,10 +78,6 @@ final class ProtectCommand extends RemoteCommand implements Runnable {
                 result.source(), percent == 0 ? PlainText.escape(name) + " keeps no failing instances" : table.text());
         out().flush();
         SplitCommand.warnIfIgnored(name, result, this::report);
-        if (percent > 0) {
-            List<JsonReader> agents = agentHttp().getOrEmpty("/v1/agents").children("agents");
-            RuleChecks.ofAgentsWithoutProtect(agents).forEach(this::report);
-        }
         if (below != null && result.number("healthy") + result.number("critical") == 0) {
             report("the service has no healthy or critical instances: check its name with 'rollcall services'");
         }

@@ -34,13 +34,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: rollcall site add west --join 10.2.0.1:2379"})
 final class SiteCommand {
     static JsonReader read(AgentHttp http) {
-        try {
-            return http.get("/v1/sites", "links");
-        } catch (CommandException e) {
-            throw e.httpStatus() == 404
-                    ? new CommandException("the agent is older than 0.3.0 and has no sites: upgrade it")
-                    : e;
-        }
+        return http.get("/v1/sites", "links");
     }
 
     /** Changes the keys of one site, which the store permits to root and to the voters. */

@@ -86,11 +86,7 @@ final class SplitCommand extends RemoteCommand implements Runnable {
         try {
             return http.send(method, path, body, "parts", AgentHttp.OWNER_TIMEOUT);
         } catch (CommandException e) {
-            throw switch (e.httpStatus()) {
-                case 404, 405 -> new CommandException("the agent is older than 0.3.0 and has no splits: upgrade it");
-                case 409 -> new CommandException(e.line() + " (--force)");
-                default -> e;
-            };
+            throw e.httpStatus() == 409 ? new CommandException(e.line() + " (--force)") : e;
         }
     }
 
@@ -106,10 +102,6 @@ final class SplitCommand extends RemoteCommand implements Runnable {
         out().flush();
         result.texts("warnings").forEach(this::report);
         warnIfIgnored(name, result, this::report);
-        if (!none) {
-            RuleChecks.ofOldAgents(agentHttp().getOrEmpty("/v1/agents").children("agents"))
-                    .forEach(this::report);
-        }
     }
 
     private void list() {

@@ -70,9 +70,8 @@ final class TemplateCommand extends LastingCommand {
     @Option(
             names = "--names",
             paramLabel = "registered|labels",
-            description =
-                    "whether services() returns the names as registered, or their DNS labels as in 0.2.0 (default: $"
-                            + NAMES + ", or registered)")
+            description = "whether services() returns the names as registered, or their DNS labels (default: $" + NAMES
+                    + ", or registered)")
     private @Nullable String names;
 
     @Mixin

@@ -113,12 +113,10 @@ class InstanceCommandsTest {
 
     @Test
     void setsAndRemovesTheRuleThatKeepsFailingInstances() {
-        assertTrue(run(1, "protect web").contains("older than 0.5.0"), () -> output.toString(UTF_8));
         responses.put("PUT /v1/services/web/protect", "{'below':100,'healthy':1,'critical':2,'kept':2}");
         responses.put("DELETE /v1/services/web/protect", "{'below':0}");
-        responses.put("GET /v1/agents", "{'agents':[{'id':'c1','state':'alive','version':'0.4.0'}]}");
         String text = run(0, "protect web --below 100%");
-        assertTrue(text.matches("(?s).*\nweb +100% +1 +2 +2\n.*before 0.5.0.*upgrade c1\n"), text);
+        assertTrue(text.matches("(?s).*\nweb +100% +1 +2 +2\n"), text);
         assertEquals("web keeps no failing instances\n", run(0, "protect web --off"));
         assertEquals(List.of("PUT /v1/services/web/protect {'below':100}", "DELETE /v1/services/web/protect"), changes);
     }
@@ -149,8 +147,8 @@ class InstanceCommandsTest {
     }
 
     @Test
-    void forecastWithAnEarlierAgentIsNoAllClear() {
-        assertTrue(run(1, "doctor --if-lost a").contains("is no agent of 0.4.0 or later"));
+    void failedForecastIsNoAllClear() {
+        assertTrue(run(1, "doctor --if-lost a").contains("404"), () -> output.toString(UTF_8));
     }
 
     @Test
@@ -276,11 +274,6 @@ class InstanceCommandsTest {
         responses.put("POST /v1/agent/handover", "{'agent':'n1','until':'" + until + "'}");
         assertTrue(run(0, "handover").contains("before " + Times.local(until) + ": "));
         assertTrue(run(0, "handover --json").contains(until));
-    }
-
-    @Test
-    void handoverFailsAtAnAgentThatWouldDrain() {
-        assertTrue(run(1, "handover").contains("its stop drains its services"));
     }
 
     @Test

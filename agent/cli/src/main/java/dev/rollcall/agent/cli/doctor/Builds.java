@@ -6,13 +6,8 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.util.Map;
 
-/** Names the build that an agent runs. The name includes the commit or the release. */
+/** Names the build that an agent runs. The name includes the commit. */
 public final class Builds {
-    /** The first release. Its hash of the keys is a running checksum, that of all later builds a sum of checksums. */
-    static final String FIRST_RELEASE = "0.1.0 (release 8a8d120)";
-
-    private static final String SECOND_RELEASE = "0.1.0 (release 7571685)";
-
     private Builds() {}
 
     /** Returns the build of an agent; empty if it does not respond over HTTP or is not an agent of Rollcall. */
@@ -39,15 +34,6 @@ public final class Builds {
         if (!(versions.getValue("rollcall") instanceof String version)) {
             return versions.getValue("etcdserver") instanceof String etcd ? AgentReport.ETCD + etcd : "";
         }
-        if (versions.getValue("commit") instanceof String commit) {
-            return version + " (commit " + commit + ")";
-        }
-        // Two releases report 0.1.0 and no commit. Their versions of etcd do not tell them apart, because a client
-        // agent reports that of its member. Both have the first of these metrics in every role, and only 7571685 has
-        // the second.
-        if (version.equals("0.1.0") && metrics.has("rollcall_calls_open")) {
-            return metrics.has("rollcall_log_lines_dropped_total") ? SECOND_RELEASE : FIRST_RELEASE;
-        }
-        return version;
+        return versions.getValue("commit") instanceof String commit ? version + " (commit " + commit + ")" : version;
     }
 }

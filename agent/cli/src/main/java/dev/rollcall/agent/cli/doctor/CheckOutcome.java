@@ -13,13 +13,6 @@ import java.util.Set;
  * @param advisory whether the findings are only warnings, although others of this check are problems
  */
 public record CheckOutcome(String name, String summary, boolean skipped, List<Finding> findings, boolean advisory) {
-    static final String SITES = "sites";
-
-    static final String RULES = "rules";
-    static final String STALLS = "stalls";
-    static final String ELECTIONS = "elections";
-    static final String FLAPPING = "flapping";
-
     private static final Set<String> TRANSIENT = Set.of("agents", "leader", "data");
 
     /**
@@ -32,7 +25,7 @@ public record CheckOutcome(String name, String summary, boolean skipped, List<Fi
 
     /** Whether the findings of this check are problems, and not only warnings. */
     public boolean isDecisive() {
-        return !advisory && !Set.of(SITES, RULES, STALLS, ELECTIONS, FLAPPING).contains(name);
+        return !advisory;
     }
 
     /** Whether there is a problem that can pass by itself within seconds, such as an election. */

@@ -8,7 +8,6 @@ import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.client.wire.Daemons;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
-import dev.rollcall.registry.model.SiteDirectory;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -43,8 +42,7 @@ final class Collector {
     private static final Comparator<List<ListedMember>> MOST_INFORMATIVE = Comparator.comparing(
                     (List<ListedMember> list) -> list.stream().anyMatch(ListedMember::leader))
             .thenComparing(list -> list.stream().filter(ListedMember::responds).count())
-            .thenComparing(List::size)
-            .thenComparing(ListedMember::haveDetails);
+            .thenComparing(List::size);
 
     /** Messages of the JDK for a connection that the server has closed. It has no exception class for that. */
     private static final Set<String> CLOSED =
@@ -107,7 +105,7 @@ final class Collector {
     }
 
     private List<ListedMember> mostInformative(Map<Endpoint, List<ListedMember>> lists) {
-        return withDetails(lists.values().stream().max(MOST_INFORMATIVE).orElse(List.of())).stream()
+        return lists.values().stream().max(MOST_INFORMATIVE).orElse(List.of()).stream()
                 .sorted(Comparator.comparing(ListedMember::label))
                 .toList();
     }
@@ -142,50 +140,28 @@ final class Collector {
                 .filter(agent -> !agent.has("datacenter") && !agent.text("role").equals("client"))
                 .collect(Collectors.toMap(agent -> agent.text("id"), agent -> agent, (first, namesake) -> first));
         List<Endpoint> urls = responding(members.stream().filter(member -> unknown.containsKey(member.label())));
-        for (JsonReader self : forEach(urls, this::withDatacenter).values()) {
+        for (JsonReader self : forEach(urls, this::self).values()) {
             JsonReader agent = unknown.get(self.text("id"));
-            if (agent != null) {
+            if (agent != null && self.has("datacenter")) {
                 agent.source().put("datacenter", self.text("datacenter"));
             }
         }
         return agents;
     }
 
-    /** Returns the id and the datacenter of an agent, or nothing. Before 0.3.0, a given default looks like none. */
-    private JsonReader withDatacenter(Endpoint endpoint) {
+    /** Returns what an agent says about itself; an empty object if it does not respond. */
+    private JsonReader self(Endpoint endpoint) {
         try {
-            JsonReader own = api.get(endpoint, "/v1/agent").json();
-            if (own.has("datacenter")) {
-                return own;
-            }
-            JsonReader self = api.get(endpoint, "/v1/agent/self").json().child("Config");
-            String given = self.text("Datacenter").equals(SiteDirectory.DEFAULT_NAME) ? "" : self.text("Datacenter");
-            return new JsonReader(JsonObject.of("id", self.text("NodeName"), "datacenter", given));
+            return api.get(endpoint, "/v1/agent").json();
         } catch (IOException | InvalidServiceException e) {
             return new JsonReader(new JsonObject());
         }
-    }
-
-    /** Replaces a list without sizes and alarms by that of a member that runs a later release, if there is one. */
-    private List<ListedMember> withDetails(List<ListedMember> list) {
-        if (ListedMember.haveDetails(list)) {
-            return list;
-        }
-        // Another cluster may respond at a loopback URL.
-        return forEach(responding(list.stream()), this::members).values().stream()
-                .filter(other -> ListedMember.haveDetails(other) && ids(other).equals(ids(list)))
-                .max(MOST_INFORMATIVE)
-                .orElse(list);
     }
 
     static List<Endpoint> responding(Stream<ListedMember> members) {
         return members.filter(ListedMember::responds)
                 .flatMap(member -> member.clientUrls().stream().map(Endpoint::parse))
                 .toList();
-    }
-
-    private static Set<String> ids(List<ListedMember> list) {
-        return list.stream().map(ListedMember::id).collect(Collectors.toSet());
     }
 
     private <R> CompletableFuture<R> run(Supplier<R> task) {

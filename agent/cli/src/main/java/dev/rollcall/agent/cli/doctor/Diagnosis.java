@@ -65,8 +65,8 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
         MemberChecks.stalls(report).ifPresent(all::add);
         AgentChecks.admission(report).ifPresent(all::add);
         SiteChecks.links(report).ifPresent(all::add);
-        SiteChecks.warnings(report).ifPresent(all::add);
-        RuleChecks.warnings(report).ifPresent(all::add);
+        SiteChecks.sites(report).ifPresent(all::add);
+        RuleChecks.rules(report).ifPresent(all::add);
         XdsChecks.xds(report).ifPresent(all::add);
         return all;
     }

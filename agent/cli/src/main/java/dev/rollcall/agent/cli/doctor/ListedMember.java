@@ -57,11 +57,6 @@ record ListedMember(
         return object.texts(key).stream().filter(url -> !url.startsWith("unix")).toList();
     }
 
-    /** Whether a list has the sizes and alarms of its members. Those of release 8a8d120 do not. */
-    static boolean haveDetails(List<ListedMember> list) {
-        return list.stream().anyMatch(member -> member.store().bytes() > 0);
-    }
-
     boolean voter() {
         return !learner;
     }

@@ -70,8 +70,7 @@ final class MemberChecks {
                         + ", which delays writes and the removal of dead instances",
                 "check the voters for pauses (" + PAUSES + ") and their network for loss; if delays of a second are"
                         + " normal there, raise --election-timeout");
-        return Optional.of(
-                CheckOutcome.of(CheckOutcome.ELECTIONS, elections + RECENTLY, frequent ? List.of(finding) : List.of()));
+        return Optional.of(CheckOutcome.of("elections", elections + RECENTLY, frequent ? List.of(finding) : List.of()));
     }
 
     /** Is left out unless a leader keeps stalling. Stalls below the election timeout cause no election. */
@@ -85,7 +84,7 @@ final class MemberChecks {
                         "check its machine for " + PAUSES + "; 'rollcall move-leader' lets another voter lead"));
             }
         });
-        return findings.isEmpty() ? Optional.empty() : Optional.of(CheckOutcome.of(CheckOutcome.STALLS, "", findings));
+        return findings.isEmpty() ? Optional.empty() : Optional.of(CheckOutcome.of("stalls", "", findings));
     }
 
     static CheckOutcome voters(ClusterReport report) {
@@ -136,7 +135,7 @@ final class MemberChecks {
             }
         }
         findings.addAll(DataComparison.differences(report));
-        return CheckOutcome.of("data", "no member is behind" + DataComparison.omissions(report), findings);
+        return CheckOutcome.of("data", "no member is behind", findings);
     }
 
     static CheckOutcome alarms(ClusterReport report) {
@@ -146,30 +145,22 @@ final class MemberChecks {
                 Matcher alarm = ALARM.matcher(error);
                 if (alarm.find()) {
                     String id = Long.toHexString(Long.parseUnsignedLong(alarm.group(1)));
-                    findings.add(alarm(report, report.name(id, id), alarm.group(2)));
+                    findings.add(alarm(report.name(id, id), alarm.group(2)));
                 }
             }
-        }
-        if (findings.isEmpty() && lacksDetails(report)) {
-            return CheckOutcome.skipped("alarms", "release 8a8d120 does not list them: run 'etcdctl alarm list'");
         }
         return report.members().isEmpty()
                 ? CheckOutcome.skipped("alarms", NO_MEMBERS)
                 : CheckOutcome.of("alarms", "none", List.copyOf(findings));
     }
 
-    private static boolean lacksDetails(ClusterReport report) {
-        return report.members().stream().anyMatch(ListedMember::responds)
-                && !ListedMember.haveDetails(report.members());
-    }
-
-    private static Finding alarm(ClusterReport report, String member, String type) {
+    private static Finding alarm(String member, String type) {
         return type.equals("NOSPACE")
                 ? new Finding(
                         member + " has no space left, so all members refuse new data",
                         "free disk space there or, if the store has reached its quota, delete keys and run 'etcdctl compact';"
                                 + " the alarm then ends by itself")
-                : new Finding(member + " has raised the alarm " + type, DataComparison.advice(report));
+                : new Finding(member + " has raised the alarm " + type, DataComparison.ADVICE);
     }
 
     static CheckOutcome space(ClusterReport report) {
@@ -178,8 +169,7 @@ final class MemberChecks {
                 .max(Comparator.comparingLong(member -> member.store().bytes()))
                 .orElse(null);
         if (largest == null || largest.store().bytes() == 0) {
-            return CheckOutcome.skipped(
-                    "space", lacksDetails(report) ? "release 8a8d120 does not list it" : "no member responds");
+            return CheckOutcome.skipped("space", "no member responds");
         }
         ListedMember.StoreSize store = largest.store();
         if (store.quotaBytes() > 0 && store.inUseBytes() > FULL * store.quotaBytes()) {

@@ -23,38 +23,6 @@ public final class RuleChecks {
 
     private RuleChecks() {}
 
-    /** @param agents as in {@code /v1/agents} */
-    public static List<String> ofOldAgents(List<JsonReader> agents) {
-        List<String> old = oldAgents(agents);
-        return old.isEmpty()
-                ? List.of()
-                : List.of(
-                        "agents before 0.3.0 ignore splits and rules of failover, and give their clients all local instances: upgrade "
-                                + FleetChecks.some(old));
-    }
-
-    /** @param agents as in {@code /v1/agents} */
-    public static List<String> ofAgentsWithoutProtect(List<JsonReader> agents) {
-        List<String> old = running(agents, "0\\.[1-4]\\..*");
-        return old.isEmpty()
-                ? List.of()
-                : List.of(
-                        "agents before 0.5.0 ignore 'rollcall protect', and remove that rule when they change a split or a"
-                                + " failover: upgrade " + FleetChecks.some(old));
-    }
-
-    static List<String> oldAgents(List<JsonReader> agents) {
-        return running(agents, "0\\.[12]\\..*");
-    }
-
-    private static List<String> running(List<JsonReader> agents, String versionPattern) {
-        return agents.stream()
-                .filter(agent -> agent.text("state").equals("alive")
-                        && agent.text("version").matches(versionPattern))
-                .map(agent -> agent.text("id"))
-                .toList();
-    }
-
     /**
      * @param rule an element of {@code failovers} in {@code /v1/sites}; without a service for the default rule
      * @param get returns the response of a path; an empty object if there is none
@@ -113,28 +81,12 @@ public final class RuleChecks {
         return new JsonReader(sites.source().copy().put(PROBLEMS, new JsonArray(problems)));
     }
 
-    /** Names the services that have a rule before each problem; returns none if no service has it. */
-    private static List<String> ofServicesWith(String rule, ClusterReport report, List<String> problems) {
-        List<String> names = report.services().stream()
-                .filter(one -> one.has(rule))
-                .map(RegisteredNames::ofSummary)
-                .toList();
-        return names.isEmpty()
-                ? List.of()
-                : problems.stream()
-                        .map(problem -> FleetChecks.some(names) + ": " + problem)
-                        .toList();
-    }
-
-    static Optional<CheckOutcome> warnings(ClusterReport report) {
-        List<String> problems = new ArrayList<>(report.sites().texts(PROBLEMS));
-        problems.addAll(ofServicesWith("split", report, ofOldAgents(report.listed())));
-        problems.addAll(ofServicesWith("protectBelow", report, ofAgentsWithoutProtect(report.listed())));
-        List<CheckOutcome.Finding> findings = problems.stream()
+    static Optional<CheckOutcome> rules(ClusterReport report) {
+        List<CheckOutcome.Finding> findings = report.sites().texts(PROBLEMS).stream()
                 .map(problem -> new CheckOutcome.Finding(
                         problem,
                         "'rollcall split', 'rollcall failover' and 'rollcall protect' show and change the rules"))
                 .toList();
-        return findings.isEmpty() ? Optional.empty() : Optional.of(CheckOutcome.of(CheckOutcome.RULES, "", findings));
+        return findings.isEmpty() ? Optional.empty() : Optional.of(CheckOutcome.of("rules", "", findings));
     }
 }

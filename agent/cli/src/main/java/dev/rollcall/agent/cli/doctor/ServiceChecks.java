@@ -170,9 +170,7 @@ final class ServiceChecks {
     static CheckOutcome registrations(ClusterReport report) {
         Map<String, Map<String, List<JsonReader>>> removals = new TreeMap<>();
         for (JsonReader event : report.events()) {
-            // Earlier releases show a split as a removal without an instance.
-            if (REMOVALS.contains(event.text("event"))
-                    && !event.text("instance").isEmpty()) {
+            if (REMOVALS.contains(event.text("event"))) {
                 removals.computeIfAbsent(RegisteredNames.service(event), service -> new TreeMap<>())
                         .computeIfAbsent(event.text("instance"), instance -> new ArrayList<>())
                         .add(event);
@@ -202,9 +200,7 @@ final class ServiceChecks {
                 .collect(Collectors.groupingBy(
                         one -> RegisteredNames.service(one.last()), TreeMap::new, Collectors.toList()))
                 .forEach((service, all) -> findings.add(flapping(service, all.get(0), all.size() - 1)));
-        return findings.isEmpty()
-                ? Optional.empty()
-                : Optional.of(CheckOutcome.of(CheckOutcome.FLAPPING, "", findings));
+        return findings.isEmpty() ? Optional.empty() : Optional.of(CheckOutcome.of("flapping", "", findings));
     }
 
     /** @param others number of other instances of the service that flap */

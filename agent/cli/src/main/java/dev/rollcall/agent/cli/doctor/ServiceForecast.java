@@ -82,8 +82,7 @@ public record ServiceForecast(JsonReader response) {
                 HttpResult result = api.get(agent, "/v1/forecast" + query);
                 JsonReader body = result.json();
                 if (!result.ok() || !body.has("gaps")) {
-                    boolean lacksRoute = result.ok() || result.status() == 404;
-                    failures.add(agent + (lacksRoute ? " is no agent of 0.4.0 or later" : ": " + result.reason()));
+                    failures.add(agent + (result.ok() ? " is no agent of Rollcall" : ": " + result.reason()));
                 } else if (body.texts("gaps").isEmpty()) {
                     return new ServiceForecast(body);
                 } else {

@@ -38,7 +38,7 @@ final class SiteChecks {
                 || !link.text("problem").isEmpty();
     }
 
-    static Optional<CheckOutcome> warnings(ClusterReport report) {
+    static Optional<CheckOutcome> sites(ClusterReport report) {
         List<Finding> findings = new ArrayList<>();
         Map<String, List<String>> active = new TreeMap<>();
         Map<String, List<String>> ruled = new TreeMap<>();
@@ -52,11 +52,6 @@ final class SiteChecks {
         active.forEach((site, services) -> findings.add(new Finding(
                 FleetChecks.some(services) + (services.size() == 1 ? " fails" : " fail") + " over to " + site,
                 "'rollcall failover' counts the local endpoints, and 'rollcall history' shows why they left")));
-        List<String> old = RuleChecks.oldAgents(report.listed());
-        if (!ruled.isEmpty() && !old.isEmpty()) {
-            String problem = "agents before 0.3.0 ignore the rules of failover: " + FleetChecks.some(old);
-            findings.add(new Finding(problem, "upgrade them, or their clients get only local endpoints"));
-        }
         for (JsonReader link : report.sites().children("links")) {
             ruled.remove(link.text("name"));
             if (!isBroken(link)) {
@@ -67,7 +62,7 @@ final class SiteChecks {
         ruled.forEach((site, services) -> findings.add(new Finding(
                 "the rule of failover for " + FleetChecks.some(services) + " names " + site + ", which has no link",
                 "run 'rollcall site add " + site + "', or change the rule with 'rollcall failover'")));
-        return findings.isEmpty() ? Optional.empty() : Optional.of(CheckOutcome.of(CheckOutcome.SITES, "", findings));
+        return findings.isEmpty() ? Optional.empty() : Optional.of(CheckOutcome.of("sites", "", findings));
     }
 
     private static void addTo(Map<String, List<String>> bySite, List<String> sites, String service) {

@@ -48,7 +48,7 @@ public record UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowD
             if (agents.isEmpty()) {
                 findings.add(new Finding(
                         "'rollcall agents' does not list " + name,
-                        "wait until it has started; an agent before 0.2.0, or one whose user may not write rollcall/agents/USER/,"
+                        "wait until it has started; an agent whose user may not write rollcall/agents/USER/"
                                 + " is never listed: run this command on its host, without --agent"));
             }
             for (JsonReader agent : agents) {

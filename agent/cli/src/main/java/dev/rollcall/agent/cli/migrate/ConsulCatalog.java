@@ -177,8 +177,9 @@ final class ConsulCatalog {
         String reason = "";
         if (outcome == Outcome.COPIED || outcome == Outcome.REPLACED) {
             var copies = checks.stream().map(check -> copyOf(check, name)).toList();
-            HttpResult response =
-                    send(request.put("Checks", new JsonArray(copies)).put(DRY_RUN, job.dryRun()), name);
+            request.put("Checks", new JsonArray(copies)).put(DRY_RUN, job.dryRun());
+            HttpResult response = job.rollcall()
+                    .put("/v1/catalog/register", request.toBuffer().getBytes());
             outcome = response.ok() ? outcome : Outcome.REFUSED;
             reason = response.reason();
         }
@@ -195,16 +196,6 @@ final class ConsulCatalog {
             report.note(what, name + "/" + check.text("CheckID"));
         }
         return outcome;
-    }
-
-    private HttpResult send(JsonObject request, String name) {
-        HttpResult response =
-                job.rollcall().put("/v1/catalog/register", request.toBuffer().getBytes());
-        if (job.dryRun() && response.body().contains(DRY_RUN)) {
-            report.note("items that may be refused, which an agent before 0.3.0 cannot tell", name);
-            return new HttpResult(200, "");
-        }
-        return response;
     }
 
     /** Consul itself does not run the checks of its catalog. Rollcall does, and would delete a service that nothing registers again. */

@@ -174,9 +174,8 @@ public final class Feeds implements AutoCloseable {
     }
 
     private static int[] weights(List<JsonMap> records) {
-        // Agents of 0.2.0 can send the weight 0, which nginx rejects.
         int[] sent = records.stream()
-                .mapToInt(record -> (int) Math.max(1, record.number("weight", 0)))
+                .mapToInt(record -> (int) record.number("weight", 0))
                 .toArray();
         List<String> parts =
                 records.stream().map(record -> record.text("part", "")).toList();

@@ -286,10 +286,8 @@ class DiagnosisTest {
     }
 
     @Test
-    void failoversOmissionsAndIneffectiveRulesAreWarnings() {
+    void failoversOmissionsAndIneffectiveRulesAreProblems() {
         link("up").put("unreachable", 2);
-        listed.get(0).put("version", "0.3.0");
-        listed.get(1).put("version", "0.10.0");
         sites.mergeIn(new JsonObject("""
                 {"defaultFailover": {"to": ["north"]},
                  "failovers": [{"service": "web", "failover": {"to": ["west", "south"]}, "failedOverTo": ["west"]}]}
@@ -297,20 +295,13 @@ class DiagnosisTest {
         assertEquals(
                 List.of(
                         "web fails over to west",
-                        "agents before 0.3.0 ignore the rules of failover: n3",
                         "west: 2 instances at loopback addresses are left out: give them a WAN address",
                         "the rule of failover for all services names north, which has no link",
                         "the rule of failover for web names south, which has no link"),
-                SiteChecks.warnings(report()).orElseThrow().findings().stream()
+                SiteChecks.sites(report()).orElseThrow().findings().stream()
                         .map(CheckOutcome.Finding::problem)
                         .toList());
-        assertFalse(fails());
-    }
-
-    @Test
-    void splitsThatAnEarlierReleaseShowsAreNoRemovals() {
-        events.addAll(Collections.nCopies(5, JsonObject.of("service", "web", "instance", "", "event", "deregistered")));
-        assertEquals(List.of(), problems());
+        assertTrue(fails());
     }
 
     /** Checks that there is one problem, and returns its text and the advice. */
@@ -482,11 +473,6 @@ class DiagnosisTest {
         assertEquals(List.of(), problems(), "the member is behind");
     }
 
-    private void runFirstRelease(int member) {
-        versions.put(member, Builds.FIRST_RELEASE);
-        metricsOf(member).remove("etcd_debugging_mvcc_keys_total");
-    }
-
     @Test
     void writeBetweenTwoMetricsIsNoDifference() {
         ClusterReport equal = report();
@@ -509,48 +495,6 @@ class DiagnosisTest {
     }
 
     @Test
-    void memberThatDoesNotCountItsKeysHasNoOtherData() {
-        runFirstRelease(1);
-        assertEquals(List.of(), check("data").findings());
-        assertEquals(
-                "no member is behind; number of keys not compared for n1; the hashkv of n1 (release 8a8d120) is not"
-                        + " comparable with that of n2 and n3",
-                check("data").summary());
-    }
-
-    @ParameterizedTest
-    @CsvSource({"1, etcd_debugging_mvcc_current_revision", "2, etcd_debugging_mvcc_keys_total"})
-    void findsDifferentDataAmongReleasesWithoutAdvisingHashes(int member, String metric) {
-        runFirstRelease(1);
-        metricsOf(member).put(metric, "69");
-        CheckOutcome.Finding finding = check("data").findings().get(0);
-        assertContains("members have different data: n1 has revision", finding.problem());
-        assertContains("the hashkv of n1 (release 8a8d120) is not comparable", finding.action());
-        assertContains("compare the output of 'etcdctl get", finding.action());
-    }
-
-    @Test
-    void advisesHashesOnlyIfAllAreComparable() {
-        member(1).put("errors", new JsonArray().add("memberID:162 alarm:CORRUPT"));
-        String hashes = "compare the members with 'etcdctl endpoint hashkv --cluster'";
-        versions.put(3, "0.2.0 (commit 0123456789ab)");
-        assertContains(hashes, check("alarms").findings().get(0).action());
-        runFirstRelease(1);
-        assertContains("is not comparable", check("alarms").findings().get(0).action());
-        runFirstRelease(2);
-        runFirstRelease(3);
-        assertContains(hashes, check("alarms").findings().get(0).action());
-    }
-
-    @Test
-    void listOfFirstReleaseSaysNothingOfAlarms() {
-        for (int i = 1; i <= 3; i++) {
-            member(i).getMap().keySet().removeAll(List.of("errors", "dbSize", "dbSizeInUse", "dbQuota"));
-        }
-        assertTrue(check("alarms").skipped());
-    }
-
-    @Test
     void alarms() {
         for (int i = 1; i <= 3; i++) {
             member(i).put("errors", new JsonArray().add("memberID:162 alarm:NOSPACE"));
@@ -560,7 +504,9 @@ class DiagnosisTest {
         for (int i = 1; i <= 3; i++) {
             member(i).put("errors", new JsonArray().add("memberID:162 alarm:CORRUPT"));
         }
-        assertContains("n2 has raised the alarm CORRUPT", onlyProblem("alarms"));
+        assertContains(
+                "n2 has raised the alarm CORRUPT -> compare the members with 'etcdctl endpoint hashkv",
+                onlyProblem("alarms"));
     }
 
     @Test
@@ -709,7 +655,7 @@ class DiagnosisTest {
             assertEquals(List.of(), problems());
         } else {
             assertContains("o-1 of orders is flapping: its status changed " + text, onlyProblem("flapping"));
-            assertFalse(fails());
+            assertTrue(fails());
         }
     }
 
@@ -730,17 +676,17 @@ class DiagnosisTest {
         assertEquals("3 in the last 10 minutes", check("elections").summary());
         metricsOf(3).put("rollcall_recent_elections", "4");
         assertContains("elected a leader 4 times in the last 10 minutes", onlyProblem("elections"));
-        assertFalse(fails());
+        assertTrue(fails());
         assertFalse(UpgradeGate.isDecisive(check("elections")));
     }
 
     @Test
-    void warnsOfLeaderThatKeepsStalling() {
+    void namesLeaderThatKeepsStalling() {
         metricsOf(1).put("rollcall_recent_leader_stalls", "9");
         assertEquals(List.of(), problems());
         metricsOf(1).put("rollcall_recent_leader_stalls", "10");
         assertContains("n1 has stalled 10 times as the leader", onlyProblem("stalls"));
-        assertFalse(fails());
+        assertTrue(fails());
     }
 
     @Test
@@ -754,16 +700,12 @@ class DiagnosisTest {
 
     @Test
     void namesServiceWhoseRuleKeepsInstances() {
-        listed.forEach(agent -> agent.put("version", "0.5.0"));
         JsonObject web = JsonObject.of("name", "web", "endpoints", 3, "instances", 3, "protectBelow", 50);
         services.add(web);
         assertEquals(List.of(), problems());
         web.put("kept", 2);
         assertContains(
                 "web sends traffic to 2 of its critical instances, because fewer than 50 %", onlyProblem("services"));
-        web.remove("kept");
-        listed.get(1).put("version", "0.4.0");
-        assertContains("web: agents before 0.5.0 ignore 'rollcall protect'", onlyProblem("rules"));
     }
 
     private static JsonObject event(String type, String instance) {

@@ -58,10 +58,10 @@ class FeedsTest {
     }
 
     @Test
-    void passesOnNewFieldsAndCompletesThoseOfEarlierAgents() throws Exception {
+    void passesOnNewFieldsAndCompletesTheNames() throws Exception {
         item = "${i.owner} ${i.name} ${i.registeredId} ${i.weight}";
         assertEquals(
-                "ann web a 1", render(false, ONE.replace("'weight':1", "'weight':0,'service':'web','owner':'ann'")));
+                "ann web a 1", render(false, ONE.replace("'weight':1", "'weight':1,'service':'web','owner':'ann'")));
     }
 
     @Test
