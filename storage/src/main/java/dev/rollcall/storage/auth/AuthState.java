@@ -62,11 +62,6 @@ public final class AuthState {
         return revision;
     }
 
-    /** Whether there has never been a user or role. */
-    public boolean isNew() {
-        return revision == EMPTY.revision;
-    }
-
     /** Whether both have the same settings, users, roles and tokens. The revision does not count tokens or the enabling. */
     public boolean hasContentOf(AuthState other) {
         return enabled == other.enabled && users.equals(other.users) && roles.equals(other.roles);

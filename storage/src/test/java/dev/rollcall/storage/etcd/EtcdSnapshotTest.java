@@ -138,7 +138,7 @@ class EtcdSnapshotTest {
             assertEquals(600, requireNonNull(state.leases().get(lease)).ttlSeconds());
             assertEquals(1, requireNonNull(state.leases().keys(lease)).size());
             AuthState auth = state.auth().state();
-            assertTrue(auth.enabled() && !auth.isNew());
+            assertTrue(auth.enabled() && auth.revision() > AuthState.EMPTY.revision());
             assertEquals(Set.of("app", "cert", "root"), auth.users().keySet());
             assertTrue(requireNonNull(auth.user("app"))
                     .getPassword()
@@ -183,7 +183,7 @@ class EtcdSnapshotTest {
     void restoresEmptyStore() throws Exception {
         restored(new BoltWriter().snapshot(), 0, state -> {
             assertEquals(1, state.kv().revision());
-            assertTrue(state.auth().state().isNew());
+            assertEquals(AuthState.EMPTY.revision(), state.auth().state().revision());
         });
     }
 

@@ -7,10 +7,7 @@ import dev.rollcall.agent.member.membership.MemberFiles;
 import dev.rollcall.agent.member.membership.StoreIdentity;
 import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.raft.core.SoftState;
-import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.sqlite.SqliteSnapshots;
-import java.util.List;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,15 +19,9 @@ record LocalMemberInfo(
         ApplyLoop applyLoop,
         SqliteSnapshots snapshots,
         long dbSizeQuotaBytes,
-        Function<CommandKind, List<Long>> unsupported,
         Supplier<String> plan)
         implements MemberInfo {
     private static final long INDEX_QUOTA_BYTES = HeapShares.ofThisProcess().indexBytes();
-
-    @Override
-    public List<Long> withoutSupportFor(CommandKind kind) {
-        return unsupported.apply(kind);
-    }
 
     @Override
     public long clusterId() {

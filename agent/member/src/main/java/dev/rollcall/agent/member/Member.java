@@ -159,7 +159,6 @@ public final class Member {
                 applyLoop,
                 snapshots,
                 config.limits().quotaBackendBytes(),
-                kind -> peers().withoutSupportFor(kind),
                 this::plannedChange);
         this.progress = new AppliedProgress(ProgressFile.open(files.directory()), info);
         PeerIdentity identity =

@@ -3,8 +3,6 @@ package dev.rollcall.agent.member;
 import dev.rollcall.agent.member.api.MemberInfo;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
-import dev.rollcall.storage.apply.CommandKind;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A follower without a leader or entries. Tests override what they vary. */
@@ -82,11 +80,6 @@ public class IdleMemberInfo implements MemberInfo {
     @Override
     public long dbSizeDiskLimitBytes() {
         return Long.MAX_VALUE;
-    }
-
-    @Override
-    public List<Long> withoutSupportFor(CommandKind kind) {
-        return List.of();
     }
 
     @Override

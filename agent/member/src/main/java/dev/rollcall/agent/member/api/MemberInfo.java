@@ -1,8 +1,6 @@
 package dev.rollcall.agent.member.api;
 
 import dev.rollcall.raft.core.SoftState;
-import dev.rollcall.storage.apply.CommandKind;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** State of the local member, cheap to read from any thread. */
@@ -47,12 +45,6 @@ public interface MemberInfo {
 
     /** Whether the free disk space is below the limit for writes. */
     boolean shortOfSpace();
-
-    /**
-     * Other members that cannot apply commands of this kind, because they run an older version, or may not, because they have not
-     * connected since this member was started. Such a command would stop them.
-     */
-    List<Long> withoutSupportFor(CommandKind kind);
 
     /** The next membership change that this leader makes by itself, and its reason; empty if there is none. */
     String plannedChange();

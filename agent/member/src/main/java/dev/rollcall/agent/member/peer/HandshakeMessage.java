@@ -15,15 +15,14 @@ import java.util.List;
  * @param sender sender, receiver and cluster
  * @param stream code of the stream's {@link StreamKind}
  * @param urls peer URLs of the sender, for a receiver that does not know them; may be empty
- * @param commands highest code of the commands that the sender can apply
+ * @param commands highest code of the commands that the sender can apply. Members of 0.5.0 wait for it before they propose the
+ *     first user or token
  */
 public record HandshakeMessage(HandshakeIdentity sender, int stream, List<HttpUrl> urls, int commands) {
     static final int FORMAT = 2;
     private static final int MAGIC = 0x52434C31; // "RCL1"
     private static final int FIXED_BYTES = 4 + 1 + 8 + 8 + 8 + 16 + 1;
     private static final int MAX_URLS = 16;
-    /** {@link #commands} of versions that do not send it. */
-    private static final int FIRST_COMMANDS = 13;
 
     long from() {
         return sender.member();
@@ -53,11 +52,11 @@ public record HandshakeMessage(HandshakeIdentity sender, int stream, List<HttpUr
         var sender = new HandshakeIdentity(in.getByte(4), in.getLong(5), in.getLong(13), in.getLong(21), directory);
         // Only this format has the URLs. The handshake refuses other formats later, with a reason.
         if (sender.format() != FORMAT) {
-            return new HandshakeMessage(sender, in.getByte(45), List.of(), FIRST_COMMANDS);
+            return new HandshakeMessage(sender, in.getByte(45), List.of(), 0);
         }
         PayloadReader rest = new PayloadReader(in, FIXED_BYTES);
         List<HttpUrl> urls = urls(rest.readStrings());
-        return new HandshakeMessage(sender, in.getByte(45), urls, rest.isAtEnd() ? FIRST_COMMANDS : rest.readInt());
+        return new HandshakeMessage(sender, in.getByte(45), urls, rest.readInt());
     }
 
     private static List<HttpUrl> urls(List<String> texts) {

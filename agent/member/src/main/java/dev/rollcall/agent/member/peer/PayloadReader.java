@@ -19,10 +19,6 @@ final class PayloadReader {
         this.at = from;
     }
 
-    boolean isAtEnd() {
-        return at == in.length();
-    }
-
     int readInt() {
         return in.getInt(advance(Integer.BYTES));
     }

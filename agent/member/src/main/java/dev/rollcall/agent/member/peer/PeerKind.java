@@ -23,7 +23,7 @@ public enum PeerKind {
     FOUNDER,
     /** It belongs to another cluster, or to one that may have data. */
     MEMBER,
-    /** It does not say: a suspended process, a proxy, or a release up to 0.3.0. */
+    /** It does not say: a suspended process or a proxy. */
     UNKNOWN;
 
     private static final String MEMBER_PROTOCOL = "rollcall";

@@ -7,7 +7,6 @@ import dev.rollcall.agent.member.peer.message.FrameType;
 import dev.rollcall.agent.member.peer.message.StreamKind;
 import dev.rollcall.agent.tls.FullHandshakes;
 import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.storage.apply.CommandKind;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -90,9 +89,6 @@ public final class Peers implements PeerCalls, PeerTransport {
     private final ListenerSet<HttpUrl> servers = new ListenerSet<>(this::open);
     /** Peer URLs from the last handshake of each member. */
     private final Map<Long, List<HttpUrl>> handshakeUrls = new ConcurrentHashMap<>();
-
-    /** Highest command code that each member can apply, from its last handshake. */
-    private final Map<Long, Integer> commands = new ConcurrentHashMap<>();
 
     /** Reasons that were logged since the last accepted handshake. */
     private final Set<String> loggedRefusals = ConcurrentHashMap.newKeySet();
@@ -267,14 +263,6 @@ public final class Peers implements PeerCalls, PeerTransport {
         if (!closed && !message.urls().isEmpty() && unlistedCount < MAX_UNLISTED) {
             links.computeIfAbsent(message.from(), peer -> dial(peer, message.urls(), true));
         }
-    }
-
-    /** Members that cannot apply commands of this kind, or have not connected since this member was started. */
-    public List<Long> withoutSupportFor(CommandKind kind) {
-        return links.keySet().stream()
-                .filter(peer -> commands.getOrDefault(peer, 0) < kind.code())
-                .sorted()
-                .toList();
     }
 
     private void forwardLocations() {
@@ -538,7 +526,6 @@ public final class Peers implements PeerCalls, PeerTransport {
                     stream = message.stream();
                     from = message.from();
                     loggedRefusals.clear();
-                    commands.put(from, message.commands());
                     handshaking.remove(this);
                     HandshakeMessage response = handshake.message(from, message.stream());
                     socket.write(Frames.of(FrameType.ACCEPTED, response.encode()));

@@ -65,8 +65,8 @@ public final class AccessService {
         TokenCreateResponse created = LongLivedTokens.create(Requests.parse(TokenCreateRequest.parser(), request));
         AccessToken token = created.getToken();
         TokenCreateResponse.Builder shown = created.toBuilder().setToken(withoutHash(token));
-        String first = access.state().tokens().isEmpty() ? "token" : null;
-        return auth.write(CommandKind.TOKEN_CREATE, token.toByteArray(), context, first)
+        return shared.writes()
+                .write(CommandKind.TOKEN_CREATE, token.toByteArray(), context)
                 .map(stored -> shared.response(shown.build()));
     }
 
@@ -87,7 +87,7 @@ public final class AccessService {
         });
     }
 
-    /** Without an id, it ends the token of the call. A token that exists shows that all members support the command. */
+    /** Without an id, it ends the token of the call. */
     public Future<byte[]> revokeToken(byte[] request, CallContext context) {
         String id = Requests.parse(TokenRevokeRequest.parser(), request).getId();
         return shared.awaitReadIndex(context).compose(current -> {
@@ -98,7 +98,7 @@ public final class AccessService {
             if (!access.state().tokens().containsKey(id) || EndedLogins.isRecord(id)) {
                 throw AuthState.tokenNotFound();
             }
-            return auth.write(CommandKind.TOKEN_REVOKE, request, context, null);
+            return shared.writes().write(CommandKind.TOKEN_REVOKE, request, context);
         });
     }
 

@@ -44,15 +44,9 @@ import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** The Auth service. Passwords are hashed before they reach the log. */
 public final class AuthService {
-    private static final long SUPPORT_CHECK_MS = 50;
-    private static final long SUPPORT_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
-
     private static final String NO_PASSWORD = "auth: authentication failed, password was given for no password user";
 
     /** What the role {@code root} may do, whatever permissions are granted to it. */
@@ -102,43 +96,18 @@ public final class AuthService {
     private Future<byte[]> change(
             CommandKind kind, Parser<? extends MessageLite> parser, byte[] request, CallContext context) {
         var unused = Requests.parse(parser, request);
-        return write(kind, request, context);
-    }
-
-    private Future<byte[]> write(CommandKind kind, byte[] request, CallContext context) {
-        return write(kind, request, context, access.state().isNew() ? "user or role" : null);
-    }
-
-    /** @param first what the command creates, if it is the first of its kind; null if all members are known to support it */
-    Future<byte[]> write(CommandKind kind, byte[] request, CallContext context, @Nullable String first) {
-        return first != null
-                ? awaitSupport(kind, first, shared.runtime().nanoTime())
-                        .compose(now -> shared.writes().write(kind, request, context))
-                : shared.writes().write(kind, request, context);
-    }
-
-    /** Waits until all members are known to support a command, which would stop an older version. */
-    private Future<Void> awaitSupport(CommandKind kind, String first, long sinceNanos) {
-        List<Long> missing = shared.member().info().withoutSupportFor(kind);
-        if (missing.isEmpty()) {
-            return Future.succeededFuture();
-        }
-        if (shared.runtime().nanoTime() - sinceNanos > SUPPORT_WAIT_NANOS) {
-            String members = missing.stream().map(Long::toHexString).collect(Collectors.joining(", "));
-            throw new EtcdException(
-                    GrpcStatus.FAILED_PRECONDITION,
-                    "rollcall: the first " + first
-                            + " needs all members to run, with this version: start or upgrade member " + members);
-        }
-        return shared.runtime().timer(SUPPORT_CHECK_MS).compose(fired -> awaitSupport(kind, first, sinceNanos));
+        return shared.writes().write(kind, request, context);
     }
 
     private Future<byte[]> addUser(AuthUserAddRequest request, CallContext context) {
         AuthUserAddRequest.Builder user = request.toBuilder().clearPassword().clearHashedPassword();
         boolean noPassword = request.getOptions().getNoPassword();
         Future<String> hash = noPassword ? Future.succeededFuture("") : hash(request.getPassword(), context);
-        return hash.compose(text ->
-                write(CommandKind.USER_ADD, user.setHashedPassword(text).build().toByteArray(), context));
+        return hash.compose(text -> shared.writes()
+                .write(
+                        CommandKind.USER_ADD,
+                        user.setHashedPassword(text).build().toByteArray(),
+                        context));
     }
 
     /** Without a password, the hash in the request applies, as in etcd. */
@@ -148,8 +117,8 @@ public final class AuthService {
                 ? Future.succeededFuture(decoded(request.getHashedPassword()))
                 : hash(request.getPassword(), context);
         return hash.map(user::setHashedPassword)
-                .compose(hashed ->
-                        write(CommandKind.USER_CHANGE_PASSWORD, hashed.build().toByteArray(), context));
+                .compose(hashed -> shared.writes()
+                        .write(CommandKind.USER_CHANGE_PASSWORD, hashed.build().toByteArray(), context));
     }
 
     /** etcd's clients send hashes in Base64. */

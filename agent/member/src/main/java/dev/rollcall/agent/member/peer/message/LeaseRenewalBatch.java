@@ -10,7 +10,7 @@ import java.util.Map;
  * A batch of lease renewals and TTL requests for the leader, or of its notices about missing agents.
  *
  * @param batchId chosen by the sender, repeated in the result
- * @param requests requests in order. A batch without any says that agents wait at the sender; earlier releases ignore that
+ * @param requests requests in order. A batch without any says that agents wait at the sender
  */
 public record LeaseRenewalBatch(long batchId, List<Request> requests) {
     /** Limit of requests in a batch. */
@@ -18,7 +18,7 @@ public record LeaseRenewalBatch(long batchId, List<Request> requests) {
 
     private static final List<Kind> KINDS = List.of(Kind.values());
 
-    /** What a request is about. The positions are part of the wire format, and earlier releases take any after the second for the first. */
+    /** What a request is about. The positions are part of the wire format. */
     public enum Kind {
         REMAINING,
         RENEW,
