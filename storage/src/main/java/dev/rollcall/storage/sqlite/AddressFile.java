@@ -32,7 +32,7 @@ public final class AddressFile {
     /**
      * Where the host has or had an address.
      *
-     * @param others the other addresses of the interface when this one was first seen; null in files from before 0.4.0
+     * @param others the other addresses of the interface when this one was first seen. Stored form: null before 0.4.0
      * @param successor the address of the interface that has replaced this one, if any
      */
     public record Assignment(

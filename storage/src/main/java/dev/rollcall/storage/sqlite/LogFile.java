@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class LogFile implements AutoCloseable {
     static final String NAME = "log.db";
 
-    /** Tables added in format 2; created when a file of format 1 is opened. */
+    /** Stored form: a file of format 1 lacks these tables, and gets them when it is opened. */
     static final List<String> TABLES_OF_2 = List.of(
             "CREATE TABLE IF NOT EXISTS first_member(id INTEGER PRIMARY KEY, peer_urls TEXT NOT NULL,"
                     + " crc INTEGER NOT NULL)",
@@ -270,7 +270,7 @@ final class LogFile implements AutoCloseable {
         file.update("INSERT OR REPLACE INTO peer(member, directory_id) VALUES(?, ?)", member, directory.toString());
     }
 
-    /** The initial members; empty in a directory of format 1. */
+    /** The initial members. Stored form: a directory of format 1 has none. */
     List<MemberRow> initialMembers() {
         return read(() -> file.all("SELECT id, peer_urls, crc FROM first_member ORDER BY id", row -> {
             long id = row.getLong(1);

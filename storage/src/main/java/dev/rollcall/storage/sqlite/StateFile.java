@@ -22,20 +22,15 @@ final class StateFile implements AutoCloseable {
     /** Rows written between calls of {@link Thread#yield}; they take well under 0.1 ms. */
     private static final int ROWS_PER_YIELD = 16;
 
-    /**
-     * Table added in format 2. Format 3 adds the row count. Both are created when an older file is opened for writing.
-     */
+    /** Table added in format 2. Format 3 adds the row count. */
     private static final String TABLE_OF_2 = "CREATE TABLE IF NOT EXISTS cluster(id INTEGER PRIMARY KEY)";
 
-    /**
-     * Table added in format 4. A file has this format from its first user, role or setting on. Until then members of
-     * older versions can use its copies.
-     */
+    /** Table added in format 4. */
     private static final String TABLE_OF_4 = "CREATE TABLE IF NOT EXISTS auth(kind INTEGER NOT NULL,"
             + " name TEXT NOT NULL, data BLOB NOT NULL, crc INTEGER NOT NULL, PRIMARY KEY(kind, name)) WITHOUT ROWID";
 
-    /** Format of a file without users. */
-    static final int WITHOUT_AUTH = 3;
+    /** The first format with a row count. */
+    static final int WITH_ROW_COUNT = 3;
 
     static final FileFormat FORMAT = new FileFormat(
             0x526c5374,
@@ -71,20 +66,24 @@ final class StateFile implements AutoCloseable {
 
     private StateFile(SqliteFile file) throws SQLException {
         this.file = file;
-        boolean older = file.number("PRAGMA user_version") < WITHOUT_AUTH;
-        if (older) {
-            file.execute(TABLE_OF_2);
-            file.execute(RowCountChecksum.TABLE);
+        upgrade(file);
+        rowChecksum = readChecksum();
+        file.commit();
+    }
+
+    /** Stored form: a file of a lower format gets the tables that it lacks, and the current format. */
+    private static void upgrade(SqliteFile file) throws SQLException {
+        long format = file.number("PRAGMA user_version");
+        if (format == FORMAT.version()) {
+            return;
         }
         file.execute(TABLE_OF_4);
-        if (file.number("SELECT EXISTS(SELECT 1 FROM auth)") == 0) {
-            file.execute("PRAGMA user_version=" + WITHOUT_AUTH);
+        if (format < WITH_ROW_COUNT) {
+            file.execute(TABLE_OF_2);
+            file.execute(RowCountChecksum.TABLE);
+            RowCountChecksum.count(file).write(file);
         }
-        rowChecksum = older ? RowCountChecksum.count(file) : readChecksum();
-        if (older) {
-            rowChecksum.write(file);
-        }
-        file.commit();
+        file.execute("PRAGMA user_version=" + FORMAT.version());
     }
 
     /** A missing row count stands for an empty file; {@link #image} verifies that. */
@@ -237,9 +236,6 @@ final class StateFile implements AutoCloseable {
         }
         for (MemberRow row : batch.members()) {
             put(StateTable.MEMBER, StateRows.columns(row));
-        }
-        if (!batch.auth().isEmpty()) {
-            file.execute("PRAGMA user_version=" + FORMAT.version());
         }
         for (AuthRow row : batch.auth()) {
             ByteString data = row.data();

@@ -32,7 +32,7 @@ final class StateFileImage {
 
     private final SqliteFile file;
     private final StateMeta meta;
-    /** Stored row checksum; null in a file of an older format. */
+    /** Stored form: null in a file of format 1 or 2, which has no row checksum. */
     private final @Nullable RowCountChecksum stored;
     /** Checksum of the rows read from the small tables. */
     private final RowCountChecksum found = RowCountChecksum.empty();
@@ -40,7 +40,7 @@ final class StateFileImage {
     private StateFileImage(SqliteFile file) throws SQLException {
         this.file = file;
         meta = readMeta();
-        stored = file.number("PRAGMA user_version") < StateFile.WITHOUT_AUTH ? null : readChecksum();
+        stored = file.number("PRAGMA user_version") < StateFile.WITH_ROW_COUNT ? null : readChecksum();
     }
 
     private StateImage readSmallTables() throws SQLException {
@@ -71,7 +71,7 @@ final class StateFileImage {
         found.addRow(table, file.verify(row, name, columns));
     }
 
-    /** A copy from a member of an older version has no such table. */
+    /** Stored form: a file of format 3 or lower may lack this table. */
     private boolean hasAuthTable() throws SQLException {
         return file.number("SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND name = 'auth'") != 0;
     }

@@ -225,7 +225,7 @@ class DataDirectoryTest {
         }
     }
 
-    /** Earlier releases create their store there. */
+    /** Stored form: a store may have been created in a directory of etcd. */
     @Test
     void opensStoreBesideThatOfEtcd() throws IOException {
         UUID id;
