@@ -34,7 +34,6 @@ record ExternalRoutes(ExternalRegistrar external, Registrar registrar, Lookup ta
 
     void register(RoutingContext context) {
         JsonBody fields = body(context);
-        // This is no parameter, because 0.2.0 would ignore that, and write.
         boolean dryRun = fields.flag("RollcallDryRun");
         CatalogBody body = CatalogBody.parse(fields);
         ServiceDefinition service = body.service();

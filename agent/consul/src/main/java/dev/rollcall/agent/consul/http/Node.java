@@ -31,7 +31,7 @@ record Node(String name, String address, String datacenter, long index, NodeStat
     /** Returns the node as the record of one of its instances describes it. */
     static Node of(Instance instance, String datacenter, long index) {
         InstanceDetails details = instance.details();
-        // Agents of earlier releases do not write their address.
+        // Stored form: the record of an instance may lack the address of its agent.
         String address = details.agentAddress().isEmpty() ? instance.address() : details.agentAddress();
         Agent agent = details.external() || details.imported() ? Agent.NONE : Agent.ALIVE;
         String site = instance.site().isEmpty() ? datacenter : instance.site();

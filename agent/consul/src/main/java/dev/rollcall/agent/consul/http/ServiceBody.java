@@ -2,15 +2,12 @@ package dev.rollcall.agent.consul.http;
 
 import dev.rollcall.agent.consul.http.common.JsonBody;
 import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NamedPorts;
 import dev.rollcall.registry.model.ServiceDefinition;
-import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.StatusWeights;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -71,23 +68,10 @@ public final class ServiceBody {
         if (weights != null) {
             service.weight(StatusWeights.toWeight(weights.passing()));
         }
-        // For rollcall run and the library of 0.2.0: a unit of Consul's weights is too coarse.
-        if (body.number("RollcallWeight") != 0) {
-            service.weight(body.number("RollcallWeight"));
-        }
         List<JsonBody> checks = body.checks();
-        List<CheckDefinition> parsed = new ArrayList<>();
         for (int number = 1; number <= checks.size(); number++) {
             String defaultId = checkId(id, number, checks.size());
-            parsed.add(CheckBody.parse(checks.get(number - 1), defaultId, Check.defaultName(name)));
-        }
-        // Consul's API has no word for starting, which the process of rollcall run is until its checks pass.
-        boolean ofRun = parsed.stream().anyMatch(CheckDefinition::isHeartbeatOfRun);
-        for (CheckDefinition each : parsed) {
-            boolean starting = ofRun && each.initialStatus() == Status.CRITICAL;
-            CheckDefinition named = each.withHeartbeatByName();
-            service.check(
-                    starting ? named.toBuilder().initialStatus(Status.STARTING).build() : named);
+            service.check(CheckBody.parse(checks.get(number - 1), defaultId, Check.defaultName(name)));
         }
         // There are no ACLs. The others are fields of a service that the client has read.
         body.ignore("Token", "Service", "Datacenter", "ContentHash", "CreateIndex", "ModifyIndex");
