@@ -37,11 +37,11 @@ spec:
           lifecycle:
             preStop:
               exec:
-                # The signal drains without a second JVM. Images before 0.3.0 write no such file, and need the command.
+                # The signal drains without a second JVM.
                 command:
                   - /bin/sh
                   - -c
-                  - read -r pid <"$ROLLCALL_PID_FILE" && kill -USR1 "$pid" || ROLLCALL_DRAIN_UNTIL_RESTART=true /opt/rollcall/bin/rollcall drain --wait
+                  - read -r pid <"$ROLLCALL_PID_FILE" && kill -USR1 "$pid"
           resources:
             limits:
               memory: 256Mi

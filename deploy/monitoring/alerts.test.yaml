@@ -66,45 +66,24 @@ tests:
         eval_time: 7m
         exp_samples: [{ labels: '{alertname="RollcallMembersDisagree"}', value: 1 }]
 
-  - name: members of release 8a8d120, which export no number of keys, agree with a later build until one has another revision
+  - name: one member has another revision
     interval: 15s
     input_series:
-      - { series: 'etcd_server_version{job="rollcall", instance="n1", server_version="3.6.0"}', values: '1x40' }
       - { series: 'etcd_server_proposals_applied_total{job="rollcall", instance="n1"}', values: '300x40' }
       - { series: 'etcd_debugging_mvcc_current_revision{job="rollcall", instance="n1"}', values: '100x40' }
-      - { series: 'etcd_server_version{job="rollcall", instance="n2", server_version="3.6.0"}', values: '1x40' }
       - { series: 'etcd_server_proposals_applied_total{job="rollcall", instance="n2"}', values: '300x40' }
       - { series: 'etcd_debugging_mvcc_current_revision{job="rollcall", instance="n2"}', values: '100x15 99x25' }
-      - { series: 'etcd_server_version{job="rollcall", instance="n3", server_version="3.7.1"}', values: '1x40' }
-      - { series: 'etcd_server_proposals_applied_total{job="rollcall", instance="n3"}', values: '300x40' }
-      - { series: 'etcd_debugging_mvcc_current_revision{job="rollcall", instance="n3"}', values: '100x40' }
-      - { series: 'etcd_debugging_mvcc_keys_total{job="rollcall", instance="n3"}', values: '20x40' }
     promql_expr_test: *disagree
-    alert_rule_test:
-      - alertname: RollcallMembersDisagree
-        eval_time: 7m
-        exp_alerts:
-          - exp_labels: { severity: page }
-            exp_annotations:
-              manual: docs/operate/monitoring.md#check-the-cluster
-              summary: &summary Members of the Rollcall cluster have different leaders or different data.
-              description: >-
-                Run "rollcall doctor", which names the members that differ. Do not replace a member because of its hashkv: that
-                of release 8a8d120 (n1, n2) is not comparable with that of later builds.
-                Two leaders mean that a voter was started as a cluster of its own.
 
-  - name: hashes are comparable if only another cluster runs release 8a8d120
+  - name: members are compared within their cluster
     interval: 15s
     input_series:
-      - { series: 'etcd_server_version{job="rollcall", instance="n1", cluster="a", server_version="3.7.1"}', values: '1x40' }
       - { series: 'etcd_server_proposals_applied_total{job="rollcall", instance="n1", cluster="a"}', values: '300x40' }
       - { series: 'etcd_debugging_mvcc_current_revision{job="rollcall", instance="n1", cluster="a"}', values: '100x40' }
       - { series: 'etcd_debugging_mvcc_keys_total{job="rollcall", instance="n1", cluster="a"}', values: '20x40' }
-      - { series: 'etcd_server_version{job="rollcall", instance="n2", cluster="a", server_version="3.7.1"}', values: '1x40' }
       - { series: 'etcd_server_proposals_applied_total{job="rollcall", instance="n2", cluster="a"}', values: '300x40' }
       - { series: 'etcd_debugging_mvcc_current_revision{job="rollcall", instance="n2", cluster="a"}', values: '100x40' }
       - { series: 'etcd_debugging_mvcc_keys_total{job="rollcall", instance="n2", cluster="a"}', values: '20x15 19x25' }
-      - { series: 'etcd_server_version{job="rollcall", instance="m1", cluster="b", server_version="3.6.0"}', values: '1x40' }
       - { series: 'etcd_server_proposals_applied_total{job="rollcall", instance="m1", cluster="b"}', values: '300x40' }
       - { series: 'etcd_debugging_mvcc_current_revision{job="rollcall", instance="m1", cluster="b"}', values: '7x40' }
     alert_rule_test:
@@ -114,7 +93,7 @@ tests:
           - exp_labels: { severity: page, cluster: a }
             exp_annotations:
               manual: docs/operate/monitoring.md#check-the-cluster
-              summary: *summary
+              summary: Members of the Rollcall cluster have different leaders or different data.
               description: >-
                 Compare the members with "rollcall members" and "etcdctl endpoint hashkv --cluster", and replace the one that
                 differs. Two leaders mean that a voter was started as a cluster of its own.

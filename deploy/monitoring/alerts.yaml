@@ -20,8 +20,7 @@ groups:
             Writes and registrations wait. Agents still answer lookups with the last known endpoints. Start the missing voters:
             a majority of them must run and reach each other.
 
-      # Members that have applied the same log entries must have the same data. Members of release 8a8d120, which report the
-      # server version 3.6.0, export no number of keys, and have another hashkv of the same data than later builds.
+      # Members that have applied the same log entries must have the same data.
       - alert: RollcallMembersDisagree
         expr: |
           sum by (cluster) (etcd_server_is_leader{job="rollcall"}) > 1
@@ -42,15 +41,7 @@ groups:
           manual: docs/operate/monitoring.md#check-the-cluster
           summary: Members of the Rollcall cluster have different leaders or different data.
           description: >-
-            {{- $members := printf "etcd_server_version{job='rollcall', cluster=%q" $labels.cluster -}}
-            {{- $first := query (printf "%s, server_version='3.6.0'}" $members) -}}
-            {{- if and $first (query (printf "%s, server_version!='3.6.0'}" $members)) -}}
-            Run "rollcall doctor", which names the members that differ. Do not replace a member because of its hashkv: that of
-            release 8a8d120 ({{ range $i, $member := sortByLabel "instance" $first }}{{ if $i }}, {{ end }}{{ $member.Labels.instance }}{{ end }})
-            is not comparable with that of later builds.
-            {{- else -}}
             Compare the members with "rollcall members" and "etcdctl endpoint hashkv --cluster", and replace the one that differs.
-            {{- end }}
             Two leaders mean that a voter was started as a cluster of its own.
 
       # A member needs free space for a second copy of its state: for snapshots and defragmentation. At 64 MiB it refuses writes.

@@ -53,11 +53,11 @@ With a "user", it needs a volume "rollcall-password" with the file "password".
         {{- if $native }}
         command: [/opt/rollcall/bin/rollcall, drain, --wait, --until-restart]
         {{- else }}
-        # The signal drains without a second JVM. Images before 0.3.0 write no such file, and need the command.
+        # The signal drains without a second JVM.
         command:
           - /bin/sh
           - -c
-          - read -r pid <"$ROLLCALL_PID_FILE" && kill -USR1 "$pid" || ROLLCALL_DRAIN_UNTIL_RESTART=true /opt/rollcall/bin/rollcall drain --wait
+          - read -r pid <"$ROLLCALL_PID_FILE" && kill -USR1 "$pid"
         {{- end }}
   resources:
     {{- $requests := dict "cpu" "20m" "memory" (ternary "128Mi" "48Mi" (not $native)) }}

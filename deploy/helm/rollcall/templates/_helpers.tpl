@@ -21,11 +21,7 @@ app.kubernetes.io/instance: {{ include "rollcall.name" . | quote }}
 {{- include "rollcall.joinUrls" (dict "join" (.Values.join | default $own) "certificates" .Values.certificates) }}
 {{- end }}
 
-{{/*
-Not empty if the tag of an image is a version before 0.3.0. "helm upgrade --reuse-values" keeps such an image. It also leaves out
-the defaults of values that the earlier chart lacked, which is why the templates repeat them.
-*/}}
-{{- define "rollcall.isOldImage" }}{{ regexFind ":v?0\\.[12]\\.0($|[-@])" . }}{{ end }}
+{{/* "helm upgrade --reuse-values" leaves out the defaults of values that are new in a chart, so the templates repeat them. */}}
 
 {{/* The user for an entry of auth.services. */}}
 {{- define "rollcall.userOf" }}{{ regexReplaceAll "-*\\*$" . "" }}{{ end }}

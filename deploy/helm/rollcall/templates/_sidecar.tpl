@@ -129,11 +129,9 @@ problems:
 {{- end }}
 {{- /* Without a cluster, Helm knows no kinds. */}}
 {{- if and (not $api) (semverCompare ">=1.36.0-0" .Capabilities.KubeVersion.Version) }}{{ $api = "admissionregistration.k8s.io/v1" }}{{ end }}
-{{- $oldImage := include "rollcall.isOldImage" ($values.image | default .Values.image) }}
 {{- if eq $enabled "true" }}
-  {{- if $oldImage }}{{ fail "injection needs an image of 0.3.0 or later: set image or injection.image" }}{{ end }}
   {{- required "injection.enabled needs MutatingAdmissionPolicy: use Kubernetes 1.36, enable it in 1.34 or 1.35, or use the template rollcall.inject" $api }}
-{{- else if and (eq $enabled "auto") (or .Values.voters .Values.join) (not $oldImage) }}
+{{- else if and (eq $enabled "auto") (or .Values.voters .Values.join) }}
   {{- $api }}
 {{- end }}
 {{- end }}

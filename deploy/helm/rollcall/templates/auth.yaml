@@ -76,17 +76,10 @@ spec:
       {{- $services := .Values.auth.services | default list }}
       {{- if or $services $syncUser }}
       initContainers:
-        {{- /* Before 0.3.0, the command takes one service. Values without "join" are reused from that time, and so may be their image. */}}
-        {{- $oldImage := include "rollcall.isOldImage" .Values.image }}
-        {{- if or $oldImage (not (or (hasKey .Values "join") (contains (print ":" .Chart.AppVersion) .Values.image))) }}
-        {{- range $i, $service := $services }}
-        {{- include "rollcall.authCommand" (list $ (printf "grant-%d" $i) (printf "grant-service, %q" $service)) | nindent 8 }}
-        {{- end }}
-        {{- else if $services }}
+        {{- if $services }}
         {{- include "rollcall.authCommand" (list $ "grant" (prepend $services "grant-service" | toJson | trimAll "[]")) | nindent 8 }}
         {{- end }}
         {{- if $syncUser }}
-        {{- if $oldImage }}{{ fail "the user of the sync needs an image of 0.3.0 or later: set image" }}{{ end }}
         {{- $words := list "grant-sync" (print "--for=" $syncUser) (print "--cluster=" (.Values.sync.cluster | default "kubernetes")) }}
         {{- if ne (toString .Values.sync.direction) "out" }}
         {{- $allowed := .Values.sync.services | default $services }}

@@ -2,8 +2,8 @@
 {{- $sync := .Values.sync }}
 {{- $name := print (include "rollcall.name" .) "-sync" }}
 {{- $image := $sync.image | default .Values.image }}
-{{- if or (include "rollcall.isOldImage" $image) (and (not $sync.image) (include "rollcall.isNative" (dict "image" $image))) }}
-{{- fail "the sync needs the JVM image of 0.3.0 or later: set sync.image" }}
+{{- if and (not $sync.image) (include "rollcall.isNative" (dict "image" $image)) }}
+{{- fail "the sync needs the JVM image: set sync.image" }}
 {{- end }}
 {{- $direction := $sync.direction | default "both" }}
 {{- $namespaces := $sync.namespaces | default list | uniq }}

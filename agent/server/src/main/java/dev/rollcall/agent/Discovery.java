@@ -39,7 +39,6 @@ import dev.rollcall.agent.join.LocalBridges;
 import dev.rollcall.agent.join.SavedAuthentication;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.keyvalue.VoterQueue;
-import dev.rollcall.agent.runtime.RuntimeFiles;
 import dev.rollcall.agent.xds.XdsService;
 import dev.rollcall.common.heap.HeapPool;
 import dev.rollcall.common.heap.HeapPool.Part;
@@ -88,8 +87,6 @@ final class Discovery {
     private static final String USED_SERVICES = "used-services";
     private static final String SAVED_LISTS = "saved-lists";
     private static final String SAVED_AUTHENTICATION = "authentication.json";
-    /** The package creates this file during an upgrade if it cannot run {@code rollcall handover}. */
-    private static final String HANDOVER_FILE = "rollcall-handover";
     /** Lookups of this many checks that are registered at runtime can run in parallel. */
     private static final int RUNTIME_CHECKS = 8;
 
@@ -402,10 +399,9 @@ final class Discovery {
 
     /** Drains and deregisters the services and leaves the list of agents, or hands them over. Never fails. */
     Future<Void> stop(boolean restarts) {
-        List<Path> requests = RuntimeFiles.find(System.getenv("RUNTIME_DIRECTORY"), HANDOVER_FILE);
         Handover handover = registry.services().handover();
 
-        Future<?> announced = restarts || !requests.isEmpty() ? handover.announceRestart() : Future.succeededFuture();
+        Future<?> announced = restarts ? handover.announceRestart() : Future.succeededFuture();
 
         return announced
                 .transform(done -> Future.join(

@@ -82,25 +82,19 @@ class HandoverIT {
                         "--ttl=4s",
                         "--drain-delay=100ms"));
         resources.push(sidecar);
-        sidecar.under(List.of(), Map.of("RUNTIME_DIRECTORY", directory.toString()));
-        Path requestOfPackage = directory.resolve("rollcall-handover");
         sidecar.start();
         awaitLease(local);
         List<List<String>> results = List.of(envoy(store), envoy(local), gateway(store), gateway(local));
 
-        for (int restart = 0; restart <= RESTARTS; restart++) {
+        for (int restart = 0; restart < RESTARTS; restart++) {
             long lease = awaitLease(local);
-            if (restart == 0) {
-                Files.createFile(requestOfPackage);
-                sidecar.terminate();
-            } else if (restart % 2 == 0) {
+            if (restart % 2 == 0) {
                 command(local, "handover");
                 sidecar.terminate();
             } else {
                 sidecar.signal("ALRM");
                 assertEquals(0, sidecar.awaitExit(), sidecar::log);
             }
-            Files.deleteIfExists(requestOfPackage);
             Await.until(
                     "the lease of the stopped agent has expired",
                     () -> callers.send(

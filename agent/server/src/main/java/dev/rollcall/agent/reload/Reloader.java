@@ -3,17 +3,19 @@ package dev.rollcall.agent.reload;
 import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.agent.discovery.definition.ServiceSource;
-import dev.rollcall.agent.runtime.RuntimeFiles;
 import dev.rollcall.registry.local.Reconfiguration;
 import dev.rollcall.registry.model.InvalidServiceException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,7 +66,12 @@ public final class Reloader {
      * @param runtimeDirectory value of {@code RUNTIME_DIRECTORY}; null without systemd
      */
     public void reloadForSignal(@Nullable String runtimeDirectory) {
-        List<Path> waiting = RuntimeFiles.find(runtimeDirectory, RESULT_FILE);
+        // A drop-in can add directories to that of the unit.
+        List<Path> waiting = Stream.ofNullable(runtimeDirectory)
+                .flatMap(list -> Pattern.compile(":").splitAsStream(list))
+                .map(directory -> Path.of(directory, RESULT_FILE))
+                .filter(Files::isRegularFile)
+                .toList();
         reload().onComplete(result -> {
             String line =
                     result.succeeded() ? "ok" : String.valueOf(result.cause().getMessage());

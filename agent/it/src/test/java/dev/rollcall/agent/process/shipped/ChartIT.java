@@ -192,8 +192,7 @@ class ChartIT {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             injection.enabled=true                                          | needs MutatingAdmissionPolicy
-            injection.enabled=true,image=rollcall:0.2.0                     | 0.3.0 or later
-            sync.enabled=true,image=rollcall:0.3.0-native                   | set sync.image
+            sync.enabled=true,image=rollcall:0.5.0-native                   | set sync.image
             sync.enabled=true,voters=0                                      | set join
             sync.enabled=true,auth.enabled=true                             | sync.services
             sync.enabled=true,sync.user=a                                   | sync.secret

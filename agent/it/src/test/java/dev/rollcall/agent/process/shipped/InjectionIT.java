@@ -177,7 +177,7 @@ class InjectionIT {
     void aSecondReleaseGetsOnlyThePodsThatChooseIt() throws Exception {
         kubernetes.createNamespace("b");
         kubernetes.install(
-                "registry", yaml("injection: {enabled: true, image: 'rollcall:0.3.0-native'}"), "--namespace=b");
+                "registry", yaml("injection: {enabled: true, image: 'rollcall:0.5.0-native'}"), "--namespace=b");
         kubernetes.install("registry", VALUES);
         JsonObject choosing = pod("given: {release: b/registry}");
         Await.until(
