@@ -93,11 +93,18 @@ class RunTransparencyIT {
     @Test
     @JvmOnly("a launcher script")
     void scriptOfTheCheckoutKeepsTheEnvironment() throws Exception {
-        // Without a pom.xml beside it, the script builds nothing.
         Path checkout = directory.resolve("checkout");
-        Files.createDirectories(checkout.resolve("agent"));
-        Files.createSymbolicLink(
-                checkout.resolve("agent/target"), AgentProcess.currentJar().getParent());
+        Path target = Files.createDirectories(checkout.resolve("agent/target"));
+        for (String part : List.of("pom.xml", "raft", "agent/server")) {
+            Files.createSymbolicLink(
+                    checkout.resolve(part), Path.of("../..", part).toRealPath());
+        }
+        for (String file : List.of("rollcall", "rollcall.jar")) {
+            Files.createSymbolicLink(
+                    target.resolve(file), AgentProcess.currentJar().resolveSibling(file));
+        }
+        // This file is newer than all sources, so the script builds nothing.
+        Files.createFile(target.resolve(".built"));
         Path copy =
                 Files.copy(Path.of("../../rollcall"), checkout.resolve("rollcall"), StandardCopyOption.COPY_ATTRIBUTES);
         String script = ENV + " \"$@\" cat -v /proc/self/environ";

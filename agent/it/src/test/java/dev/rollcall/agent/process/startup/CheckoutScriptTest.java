@@ -26,6 +26,9 @@ class CheckoutScriptTest {
             Files.createDirectories(home.resolve(module).resolve("src/main"));
             Files.createFile(home.resolve(module).resolve("pom.xml"));
         }
+        Path library = Path.of("agent/server/src/main/scripts/lib/environment.sh");
+        Files.createDirectories(home.resolve(library).getParent());
+        Files.copy(Path.of("../..").resolve(library), home.resolve(library));
         Files.createDirectory(home.resolve("bin"));
         program("java", "echo started");
         program("mvn", """
