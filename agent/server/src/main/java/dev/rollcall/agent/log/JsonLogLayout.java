@@ -26,7 +26,6 @@ final class JsonLogLayout extends LayoutBase<ILoggingEvent> {
             object.writeStringField(
                     "ts", Instant.ofEpochMilli(event.getTimeStamp()).toString());
             object.writeStringField("caller", event.getLoggerName());
-            object.writeStringField("logger", event.getLoggerName()); // the key of release 8a8d120
             object.writeStringField("thread", event.getThreadName());
             object.writeStringField("msg", event.getFormattedMessage());
             for (KeyValuePair pair : TextLogLayout.pairs(event)) {
