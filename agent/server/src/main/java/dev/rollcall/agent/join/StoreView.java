@@ -33,7 +33,7 @@ record StoreView(Endpoint endpoint, StatusResponse status, List<Member> members)
         return status.getHeader().getClusterId();
     }
 
-    /** Returns 0 for etcd and for members of earlier releases. */
+    /** Returns 0 for etcd. */
     long storeId() {
         return StoreIds.of(status.getHeader());
     }

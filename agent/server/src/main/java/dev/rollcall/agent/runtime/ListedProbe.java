@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Answers {@code /livez?listed=LIMIT}, the readiness probe of a sidecar. It fails until the store has the configured instances
  * as healthy, so that a rollout ends no pod before its successor gets traffic. From then on it passes, also in an outage.
  *
- * <p>It is a parameter of {@code /livez} because an image before 0.4.0 then passes it. Thread-safe.
+ * <p>Thread-safe.
  */
 public final class ListedProbe {
     private static final Logger LOG = LoggerFactory.getLogger(ListedProbe.class);

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** The cluster was founded by member 1. A store id of 0 stands for etcd and for earlier releases. */
+/** The cluster was founded by member 1. A store id of 0 stands for etcd. */
 class StoreChoiceTest {
     private static final long CLUSTER = ClusterIdentity.clusterId(List.of(1L));
 

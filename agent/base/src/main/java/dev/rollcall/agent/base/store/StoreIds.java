@@ -38,7 +38,7 @@ public final class StoreIds {
                 .build();
     }
 
-    /** Returns the id in a header; 0 if it has none, as from etcd or an earlier release. */
+    /** Returns the id in a header; 0 if it has none, as from etcd. */
     public static long of(ResponseHeader header) {
         return PrivateField.STORE_ID.of(header);
     }

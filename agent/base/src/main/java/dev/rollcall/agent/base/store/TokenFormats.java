@@ -32,8 +32,8 @@ public final class TokenFormats {
     }
 
     /**
-     * The token by which an agent names the user of a certificate that it has verified. etcd and earlier releases refuse it, so
-     * that they never take the agent for the caller.
+     * The token by which an agent names the user of a certificate that it has verified. etcd refuses it, so that it never
+     * takes the agent for the caller.
      */
     public record Forwarded(String commonName, String agentToken) {
         /** Returns null for any other token. */

@@ -29,7 +29,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The permissions of a caller at etcd or at an earlier release, which do not list them. Each question is a request without an
+ * The permissions of a caller at etcd, which does not list them. Each question is a request without an
  * effect, which the store refuses or not. While the store is away, the last answers hold.
  */
 final class ProbedRights implements Rights {

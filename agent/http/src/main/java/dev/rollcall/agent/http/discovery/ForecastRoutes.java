@@ -17,8 +17,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The route {@code /v1/forecast}: what the loss of some zones would do to the services. It is never passed to a voter, because
- * the 404 of an earlier release would suspend the forwarding of all queries.
+ * The route {@code /v1/forecast}: what the loss of some zones would do to the services. It is never passed to a voter.
  */
 public final class ForecastRoutes {
     private static final String LOST = "lost";

@@ -45,7 +45,7 @@ public final class VoterClient {
     private final int maxRequests;
     private final Supplier<@Nullable String> token;
     private final Map<Boolean, HttpClientAgent> clients = new HashMap<>();
-    /** When a route was found to be missing: at etcd, an earlier release or a port without HTTP. */
+    /** When a route was found to be missing: at etcd, or at a port without HTTP. */
     private final Map<Boolean, Long> missing = new ConcurrentHashMap<>();
 
     /**
