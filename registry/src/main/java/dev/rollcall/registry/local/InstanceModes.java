@@ -153,7 +153,7 @@ final class InstanceModes {
         return true;
     }
 
-    /** Continues the maintenance mode that an earlier release has saved, which has only a reason. */
+    /** Stored form: continues a maintenance mode that was saved without an override, and has only a reason. */
     void resumeMaintenance(@Nullable String reason) {
         if (reason != null && override.maintenance() == null) {
             setMaintenance(reason, users.drain());

@@ -8,7 +8,7 @@ public final class RequestFailedException extends RuntimeException {
     public enum Kind {
         /** There is no such instance. */
         UNKNOWN,
-        /** The instance is of another kind, or its agent of an earlier release. */
+        /** The instance is of another kind, or its record was replaced. */
         CONFLICT,
         /** Another attempt can succeed. */
         UNAVAILABLE

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What the agent keeps across restarts: the services that were registered at runtime, maintenance modes, drains and
- * the statuses of TTL checks. Fields that not every release writes are optional.
+ * the statuses of TTL checks. Stored form: a file may lack every field but its version and its services.
  *
  * @param maintenance reason by service and id, for example {@code web/web-1}
  * @param agentMaintenance reason of the maintenance mode of the whole agent; null if it is off

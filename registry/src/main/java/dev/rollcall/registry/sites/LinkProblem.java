@@ -14,7 +14,7 @@ record LinkProblem(Kind kind, String detail) {
         /** The link has the wrong credentials or addresses. */
         MISCONFIGURED("");
 
-        /** Encodes the kind in {@link LinkState#problem}. Agents of all releases read it, so it must not change. */
+        /** Encodes the kind in {@link LinkState#problem}. It is stored, and other agents read it, so it must not change. */
         private final String tag;
 
         Kind(String tag) {

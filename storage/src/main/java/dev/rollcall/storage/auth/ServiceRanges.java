@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Recognizes the users and key ranges that {@code auth grant-service} of any release creates. */
+/** Recognizes the users and key ranges that {@code auth grant-service} creates. */
 public final class ServiceRanges {
     private static final String ROLE_PREFIX = "service-";
     private static final Pattern OWNED = Pattern.compile("rollcall/(instances|endpoints|critical|external|agents)/.+");

@@ -97,7 +97,10 @@ public record Session(String id, long lease, long createIndex, JsonObject defini
                 .toList();
     }
 
-    /** As in Consul, it does not matter which of the three lists has a check. */
+    /**
+     * As in Consul, it does not matter which of the three lists has a check. Stored form: a session of 0.1.0 may have the check of a
+     * service in {@code NodeChecks}.
+     */
     private Stream<String> checks() {
         return Stream.of("NodeChecks", "Checks", "ServiceChecks")
                 .flatMap(field -> definition.getValue(field) instanceof JsonArray list ? list.stream() : Stream.empty())

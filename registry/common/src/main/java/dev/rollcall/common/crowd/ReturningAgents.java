@@ -30,7 +30,7 @@ public final class ReturningAgents {
 
     /**
      * Notes the first renewal of an inherited lease with instances. Holders renew after a third of the TTL, so one that has taken
-     * half of it has waited too: for its connection, or as an agent of an earlier release for its time to return.
+     * half of it has waited too, for its connection.
      */
     public void returned(long nowMs, long ttlMs) {
         returned++;

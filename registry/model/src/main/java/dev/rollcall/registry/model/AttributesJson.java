@@ -8,7 +8,7 @@ import java.util.List;
 /**
  * Encodes {@link ServiceAttributes} in lookups, records and definitions.
  *
- * <p>The names, the weights and the ports are stored in the object {@code consul}, because agents of all releases read them there, and copy
+ * <p>Stored form: the names, the weights and the ports are in the object {@code consul}. Agents read them there, and copy
  * that object from the definition of an external service to its record.
  */
 final class AttributesJson {
@@ -72,7 +72,7 @@ final class AttributesJson {
         if (!attributes.wanAddress().equals(taggedWanAddress(json))) {
             putText(json, "wanAddress", attributes.wanAddress());
         }
-        // A registration through Consul's API has the list "ports", also one by 0.2.0.
+        // A registration through Consul's API has the list "ports".
         boolean listed = attributes.ports().equals(NamedPorts.usable(json.getValue("ports")));
         return listed ? json : json.put("namedPorts", InstanceRecord.json(attributes.ports()));
     }

@@ -338,7 +338,7 @@ public sealed interface CheckAction {
 
     /** A status that the definition of an external service sets: the initial status of the check, with its notes as output. */
     record Fixed() implements CheckAction {
-        /** Records show the type that all releases know. */
+        /** Stored form: a record shows a fixed status as a TTL check. */
         @Override
         public Type type() {
             return Type.TTL;

@@ -99,18 +99,6 @@ public record CheckDefinition(
         return of(CheckAction.tcp(hostPort, null));
     }
 
-    /** Whether this check has the name by which {@code rollcall run} and the library of 0.2.0 mark their heartbeat. */
-    public boolean isHeartbeatOfRun() {
-        return action instanceof CheckAction.Ttl && (name.equals("rollcall run") || name.equals("rollcall library"));
-    }
-
-    /** Translates the name of {@link #isHeartbeatOfRun} to {@link CheckAction.Ttl#heartbeat}, for what 0.2.0 has sent or saved. */
-    public CheckDefinition withHeartbeatByName() {
-        return isHeartbeatOfRun() && action instanceof CheckAction.Ttl reports
-                ? toBuilder().action(new CheckAction.Ttl(reports.ttl(), true)).build()
-                : this;
-    }
-
     /** Returns a builder with the values of this definition. */
     public Builder toBuilder() {
         return new Builder(action)

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Encodes service definitions, for the file of an agent and for the keys of external services. */
 public final class DefinitionJson {
-    /** Agents of 0.2.0 know {@link CheckAction.Fixed} as this TTL of an external service. */
+    /** Stored form: the definition of an external service has {@link CheckAction.Fixed} as this TTL. */
     public static final CheckAction STORED_FIXED_STATUS = new CheckAction.Ttl(Duration.ofDays(3_650));
 
     private static final String ONE_IS_WARNING = "oneIsWarning";
@@ -25,9 +25,7 @@ public final class DefinitionJson {
             }
         }
         JsonArray checks = new JsonArray();
-        // Among the checks, agents of 0.2.0 would let these decide the status.
-        JsonArray tagChecks = new JsonArray();
-        service.checks().forEach(check -> (check.setsTag() ? tagChecks : checks).add(encode(check)));
+        service.checks().forEach(check -> checks.add(encode(check)));
         JsonObject json = new JsonObject()
                 .put("name", service.name())
                 .put("id", service.id())
@@ -41,8 +39,7 @@ public final class DefinitionJson {
                 .put("checks", checks)
                 .put("portCheck", service.portCheck())
                 .put("consul", AttributesJson.consulText(service.attributes()));
-        return AttributesJson.store(
-                service.attributes(), tagChecks.isEmpty() ? json : json.put("tagChecks", tagChecks));
+        return AttributesJson.store(service.attributes(), json);
     }
 
     /** @throws InvalidServiceException if a field is missing or invalid */
@@ -59,6 +56,7 @@ public final class DefinitionJson {
                 json.texts("tags"),
                 json.textMap("meta"),
                 json.number("ttl"),
+                // Stored form: up to 0.5.0, the checks that set a tag have a list of their own.
                 Stream.of("checks", "tagChecks")
                         .flatMap(list -> json.objects(list, check -> decodeCheck(check, mayBeOfConsul)).stream())
                         .toList(),
@@ -115,7 +113,17 @@ public final class DefinitionJson {
                     .action(CheckAction.Command.ofConsul(command.args()))
                     .build();
         }
-        return json.child("ttl").has("heartbeat") ? check : check.withHeartbeatByName();
+        return json.child("ttl").has("heartbeat") ? check : withHeartbeatByName(check);
+    }
+
+    /** Stored form: 0.2.0 marks the heartbeat of {@code rollcall run} and of the library only by the name of its check. */
+    private static CheckDefinition withHeartbeatByName(CheckDefinition check) {
+        boolean named = check.name().equals("rollcall run") || check.name().equals("rollcall library");
+        return named && check.action() instanceof CheckAction.Ttl reports
+                ? check.toBuilder()
+                        .action(new CheckAction.Ttl(reports.ttl(), true))
+                        .build()
+                : check;
     }
 
     /**

@@ -14,7 +14,7 @@ import java.util.Locale;
 public record LinkState(Phase phase, long sinceMs, String problem, List<String> incomplete) {
     public static final String ANY = "*";
     public static final String NO_IMPORTER =
-            "no agent imports the site: that needs a voter of 0.3.0 or later, room in the store, and the permissions of rollcall-voter";
+            "no agent imports the site: that needs a voter, room in the store, and the permissions of rollcall-voter";
 
     private static final int MAX_NAMED = 50;
     private static final int MAX_PROBLEM = 400;

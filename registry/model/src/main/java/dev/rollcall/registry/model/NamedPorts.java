@@ -68,8 +68,8 @@ public final class NamedPorts {
     }
 
     /**
-     * Returns the ports that a client can select, of an object of numbers or of Consul's list. It leaves out the others, because releases
-     * accept any such value. Consul's names may have underscores.
+     * Returns the ports that a client can select, of an object of numbers or of Consul's list. It leaves out the others, because a
+     * stored record may have any such value. Consul's names may have underscores.
      */
     public static Map<String, Integer> usable(@Nullable Object json) {
         Map<String, Integer> ports = new LinkedHashMap<>();

@@ -27,7 +27,7 @@ public record NodeState(
     /** Id of the check that shows whether an agent runs. Only one that a client has registered is stored. */
     public static final String AGENT_CHECK = "serfHealth";
 
-    /** Agents of 0.2.0 reject a node with {@link #AGENT_CHECK}, and the external services on it. */
+    /** Stored form: up to 0.5.0, {@link #AGENT_CHECK} is stored under this id. */
     private static final String STORED_AGENT_CHECK = "_serfHealth";
 
     /** Maximum number of checks, without {@link #MAINTENANCE}. */
@@ -119,7 +119,7 @@ public record NodeState(
         }
         JsonArray encoded = new JsonArray();
         checks.forEach(check -> encoded.add(new JsonObject()
-                .put("id", check.id().equals(AGENT_CHECK) ? STORED_AGENT_CHECK : check.id())
+                .put("id", check.id())
                 .put("name", check.name())
                 .put("type", check.type())
                 .put("status", check.status().text())

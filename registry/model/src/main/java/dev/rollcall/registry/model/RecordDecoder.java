@@ -24,7 +24,7 @@ final class RecordDecoder extends JsonReader {
         return super.as(name, type, expected, type == String.class && scalar ? Objects.toString(value, "") : value);
     }
 
-    /** Only a text may be null: all releases have to accept the same records. */
+    /** Stored form: only a text may be null. All agents of a cluster have to accept the same records. */
     @Override
     public <T> T get(String name, Class<T> type, String expected, T defaultValue) {
         return isNull(name) ? as(name, type, expected, null) : super.get(name, type, expected, defaultValue);

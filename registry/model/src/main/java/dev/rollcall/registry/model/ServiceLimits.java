@@ -8,7 +8,7 @@ import java.util.Map;
 
 /**
  * Limits that a service definition and an instance record share. They keep a record below 1 MiB, and its transaction below
- * the 1.5 MiB of etcd. Every release has to read the records of all earlier ones, so they can only be raised.
+ * the 1.5 MiB of etcd. Stored form: a stored record has to stay valid, so they can only be raised.
  */
 final class ServiceLimits {
     static final int MAX_WEIGHT = 65_535;
@@ -37,7 +37,7 @@ final class ServiceLimits {
             throw new InvalidServiceException("tags and metadata have " + characters(tags, meta)
                     + " characters: use at most " + MAX_TAG_AND_META_CHARACTERS + " together");
         }
-        // Releases limit the encoded text, which only long texts can bring near the limit.
+        // The limit applies to the encoded text, which only long texts can bring near the limit.
         if (Footprint.of(attributes) > MAX_DETAIL_CHARACTERS / 2
                 && AttributesJson.consulText(attributes).length() > MAX_DETAIL_CHARACTERS) {
             throw new InvalidServiceException(

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The name of this site, its links and its default rule. The keys lie among those of the instances, so they reach each agent
- * through the watch that it has anyway. They have no instance id, so agents of earlier releases ignore them.
+ * through the watch that it has anyway.
  *
  * @param configured the datacenter of this agent, which applies until the cluster has a name
  * @param name given by a voter or by command; empty for none

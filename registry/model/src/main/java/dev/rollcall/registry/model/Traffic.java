@@ -79,7 +79,7 @@ final class Traffic {
             return Math.max(1, instance.weight());
         }
         int warning = StatusWeights.toWeight(weights.warning());
-        // Agents of 0.2.0 do not limit the weights by status to an override.
+        // Stored form: in a record of 0.2.0, the weights by status are not limited to an override.
         return instance.details().override().weight() == 0 ? warning : Math.min(warning, instance.weight());
     }
 }

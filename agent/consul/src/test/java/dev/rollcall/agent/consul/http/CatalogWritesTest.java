@@ -1,7 +1,7 @@
 package dev.rollcall.agent.consul.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.model.DefinitionJson;
@@ -105,10 +105,11 @@ class CatalogWritesTest {
     }
 
     @Test
-    void serfHealthIsStoredUnderAnIdThatEarlierReleasesAccept() {
+    void serfHealthIsReadFromBothOfItsStoredIds() {
         NodeState state =
                 NodeState.NONE.withChecks(List.of(new NodeState.Check("serfHealth", "", "", Status.PASSING, "", "")));
-        assertFalse(state.encode().contains("\"serfHealth"));
+        assertTrue(state.encode().contains("\"serfHealth"));
+        assertEquals(state, NodeState.decode(state.encode().replace("serfHealth", "_serfHealth")));
         assertEquals(state, NodeState.decode(state.encode()));
     }
 
