@@ -69,7 +69,7 @@ class RegistryRulesTest {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(
-                    "io.vertx..", "org.slf4j..", "..registry.port..", "..registry.loop..", "..registry.check..");
+                    "io.vertx..", "org.slf4j..", "..registry.port..", "..common.store..", "..registry.check..");
 
     /** The model must not depend on how instances are stored, displayed or resolved. */
     @ArchTest

@@ -44,6 +44,7 @@ import dev.rollcall.common.heap.HeapPool;
 import dev.rollcall.common.heap.HeapPool.Part;
 import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.common.store.CatchUp;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
@@ -54,7 +55,6 @@ import dev.rollcall.registry.local.Handover;
 import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.LocalServicesOptions;
 import dev.rollcall.registry.local.Reconfiguration;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.SiteDirectory;
@@ -298,7 +298,7 @@ final class Discovery {
                 new LocalServicesOptions(settings.services(), settings.drainDelay(), saved, settings.scriptChecks());
         EndpointTable table = EndpointTable.of(
                 settings.protection(),
-                new EventLoopExecutor(vertx),
+                new VertxEventLoop(vertx),
                 lookups,
                 loop -> new Probes(loop, HostResolver.ofSuspects(vertx)::resolve));
         return Registry.create(vertx, store, hosts, self, options, table);

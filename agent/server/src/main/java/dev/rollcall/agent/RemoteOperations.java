@@ -16,6 +16,8 @@ import dev.rollcall.agent.http.instances.InstanceRoutes;
 import dev.rollcall.common.heap.HeapPool;
 import dev.rollcall.common.heap.HeapPool.Part;
 import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.AgentList;
 import dev.rollcall.registry.agents.AgentRecord;
@@ -35,7 +37,6 @@ import dev.rollcall.registry.imports.AbandonedImports;
 import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.Presence;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.port.KeyValue;
@@ -95,7 +96,7 @@ final class RemoteOperations {
         this.role = role;
         this.history = history;
         this.reader = stores.reader();
-        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        EventLoop loop = new VertxEventLoop(vertx);
         EndpointTable table = registry.table();
         long maxBytes = HeapShares.ofThisProcess().agentListBytes();
         ExternalServices definitions = new ExternalServices(loop, reader, table);
@@ -164,11 +165,11 @@ final class RemoteOperations {
                 .help("Sources of imported instances whose sync is gone; 0 unless this agent records the history.");
     }
 
-    private static Probes probes(EventLoopExecutor loop) {
+    private static Probes probes(EventLoop loop) {
         return new Probes(loop, HostResolver.ofSuspects(loop.vertx())::resolve);
     }
 
-    private SiteImporters importers(EventLoopExecutor loop, KeyValue store, EndpointTable table) {
+    private SiteImporters importers(EventLoop loop, KeyValue store, EndpointTable table) {
 
         Function<KeyValue, EndpointTable> newTable =
                 other -> EndpointTable.of(config.discovery().protection(), loop, other, RemoteOperations::probes);

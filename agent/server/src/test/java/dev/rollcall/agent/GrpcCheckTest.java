@@ -3,12 +3,13 @@ package dev.rollcall.agent;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.check.HealthChecks;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.VertxHosts;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
@@ -44,7 +45,7 @@ class GrpcCheckTest {
             .toFile();
 
     private final Vertx vertx = Vertx.vertx();
-    private final EventLoopExecutor loop = new EventLoopExecutor(vertx);
+    private final EventLoop loop = new VertxEventLoop(vertx);
     private final Probes probes = new Probes(loop, new VertxHosts());
     private @Nullable Server server;
 

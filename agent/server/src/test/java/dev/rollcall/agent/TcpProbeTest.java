@@ -3,12 +3,13 @@ package dev.rollcall.agent;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.VertxHosts;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckDefinition;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -37,7 +38,7 @@ class TcpProbeTest {
     }
 
     private Outcome probe(Vertx vertx) {
-        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        EventLoop loop = new VertxEventLoop(vertx);
         Probe probe = new Probes(loop, new VertxHosts())
                 .of(CheckDefinition.tcp("127.0.0.1:" + server.getLocalPort()).build());
         return Await.value(loop.call(probe::run)).outcome();

@@ -1,10 +1,10 @@
 package dev.rollcall.registry.agents;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.agents.Nodes.Agent;
 import dev.rollcall.registry.agents.Nodes.Host;
 import dev.rollcall.registry.agents.Nodes.Server;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.port.KeyValue;
@@ -36,7 +36,7 @@ public final class NodeList {
 
     private static final long WAIT_MS = 2_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final ServerList members;
     private final Supplier<Host> self;
@@ -54,7 +54,7 @@ public final class NodeList {
      * @param maxBytes limit of the memory
      */
     public NodeList(
-            EventLoopExecutor loop,
+            EventLoop loop,
             KeyValue store,
             ServerList members,
             Supplier<Host> self,

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.agents;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.ServiceUsers;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Pair;
@@ -17,11 +17,11 @@ final class UserCount {
 
     private static final int MAX_SERVICES = 100_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private long timer = -1;
 
-    UserCount(EventLoopExecutor loop, KeyValue store) {
+    UserCount(EventLoop loop, KeyValue store) {
         this.loop = loop;
         this.store = store;
     }

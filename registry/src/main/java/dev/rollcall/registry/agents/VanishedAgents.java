@@ -1,8 +1,8 @@
 package dev.rollcall.registry.agents;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.agents.AgentRuns.Run;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.KeyBudget;
 import dev.rollcall.registry.port.KeyValue;
@@ -41,7 +41,7 @@ public final class VanishedAgents {
     /** Agents that have lost their lease in an outage get some time to return without a write for each. */
     private static final long DELAY_MS = 1_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final long maxBytes;
     private final UserCount users;
@@ -58,7 +58,7 @@ public final class VanishedAgents {
     private volatile int vanished;
 
     /** @param maxBytes limit of the memory; above it, agents of the largest user are not followed */
-    public VanishedAgents(EventLoopExecutor loop, KeyValue store, long maxBytes) {
+    public VanishedAgents(EventLoop loop, KeyValue store, long maxBytes) {
         this.loop = loop;
         this.store = store;
         this.maxBytes = maxBytes;

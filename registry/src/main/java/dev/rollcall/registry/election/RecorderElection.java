@@ -1,10 +1,10 @@
 package dev.rollcall.registry.election;
 
 import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.local.RenewedLease;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue;
@@ -46,7 +46,7 @@ public final class RecorderElection {
 
     private static final long MAX_TERM_MS = 300_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final TimedStore store;
     private final String key;
     private final String agent;
@@ -76,7 +76,7 @@ public final class RecorderElection {
         }
     }
 
-    public RecorderElection(EventLoopExecutor loop, KeyValue store, String key, String agent, Delay delay) {
+    public RecorderElection(EventLoop loop, KeyValue store, String key, String agent, Delay delay) {
         this.key = key;
         this.loop = loop;
         this.backoff = new Backoff(50, 5_000, loop.random());

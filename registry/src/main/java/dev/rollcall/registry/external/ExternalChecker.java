@@ -1,11 +1,11 @@
 package dev.rollcall.registry.external;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.local.ExternalRegistration;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.LocalServices;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Footprint;
@@ -51,7 +51,7 @@ public final class ExternalChecker {
 
     private final LocalServices local;
     private final KeyValue store;
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final ExternalServices services;
 
     private final long maxBytes;

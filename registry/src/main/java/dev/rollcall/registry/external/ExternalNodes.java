@@ -1,11 +1,11 @@
 package dev.rollcall.registry.external;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.agents.ExternalNode;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.RequestFailedException;
 import dev.rollcall.registry.local.RequestFailedException.Kind;
 import dev.rollcall.registry.local.StoreWriter;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.CompareAndRetry;
 import dev.rollcall.registry.port.KeyValue;
@@ -25,7 +25,7 @@ import java.util.function.UnaryOperator;
 public final class ExternalNodes {
     private static final CompareAndRetry RETRY = ExternalServices.retry("the node");
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final TimedStore store;
     private final ExternalServices services;
 
@@ -33,7 +33,7 @@ public final class ExternalNodes {
     public record Stored(Optional<ExternalNode> node, long revision) {}
 
     /** @param store reads the records */
-    public ExternalNodes(EventLoopExecutor loop, KeyValue store, ExternalServices services) {
+    public ExternalNodes(EventLoop loop, KeyValue store, ExternalServices services) {
         this.loop = loop;
         this.store = new TimedStore(loop, store);
         this.services = services;

@@ -1,12 +1,12 @@
 package dev.rollcall.registry.external;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.local.ExternalService;
 import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.RequestFailedException;
 import dev.rollcall.registry.local.RequestFailedException.Kind;
 import dev.rollcall.registry.local.StoreWriter;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckSummary;
@@ -58,12 +58,12 @@ public final class ExternalServices {
     private static final long TABLE_TIMEOUT_MS = 2_000;
     private static final int ATTEMPTS = 10;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final TimedStore store;
     private final EndpointTable table;
 
     /** @param store reads definitions and records */
-    public ExternalServices(EventLoopExecutor loop, KeyValue store, EndpointTable table) {
+    public ExternalServices(EventLoop loop, KeyValue store, EndpointTable table) {
         this.loop = loop;
         this.store = new TimedStore(loop, store);
         this.table = table;

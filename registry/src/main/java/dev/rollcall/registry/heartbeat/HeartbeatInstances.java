@@ -1,12 +1,12 @@
 package dev.rollcall.registry.heartbeat;
 
 import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.local.OverrideChange;
 import dev.rollcall.registry.local.RequestFailedException;
 import dev.rollcall.registry.local.RequestFailedException.Kind;
 import dev.rollcall.registry.local.StoreWriter;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
@@ -42,7 +42,7 @@ public final class HeartbeatInstances {
     private static final long TABLE_TIMEOUT_MS = 2_000;
     private static final int ATTEMPTS = 10;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final TimedStore reader;
     private final EndpointTable table;
@@ -53,11 +53,7 @@ public final class HeartbeatInstances {
      * @param reader reads the records
      */
     public HeartbeatInstances(
-            EventLoopExecutor loop,
-            KeyValue store,
-            KeyValue reader,
-            EndpointTable table,
-            Function<EventLoopExecutor, Probes> probes) {
+            EventLoop loop, KeyValue store, KeyValue reader, EndpointTable table, Function<EventLoop, Probes> probes) {
         this.loop = loop;
         this.store = store;
         this.reader = new TimedStore(loop, reader);

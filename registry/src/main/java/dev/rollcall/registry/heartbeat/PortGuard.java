@@ -1,8 +1,8 @@
 package dev.rollcall.registry.heartbeat;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.corrections.Prober;
 import io.vertx.core.Future;
@@ -43,7 +43,7 @@ final class PortGuard {
 
     private static final long BATCH_MS = 50;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final int maxPorts;
     private final Writer writer;
     private final Prober guarding;
@@ -94,7 +94,7 @@ final class PortGuard {
     }
 
     /** @param maxPorts for further instances, heartbeats alone decide */
-    PortGuard(EventLoopExecutor loop, Function<EventLoopExecutor, Probes> probes, int maxPorts, Writer writer) {
+    PortGuard(EventLoop loop, Function<EventLoop, Probes> probes, int maxPorts, Writer writer) {
         this.loop = loop;
         this.maxPorts = maxPorts;
         this.writer = writer;

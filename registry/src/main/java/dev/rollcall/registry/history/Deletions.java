@@ -1,7 +1,7 @@
 package dev.rollcall.registry.history;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -35,7 +35,7 @@ public final class Deletions {
     private static final long REVIEW_MS = 10_000;
     private static final long DENIED_MS = 60_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final TimedStore store;
     private final BooleanSupplier wanted;
     private final Consumer<InstanceChange> history;

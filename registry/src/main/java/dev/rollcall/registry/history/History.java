@@ -1,10 +1,11 @@
 package dev.rollcall.registry.history;
 
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.election.RecorderElection;
 import dev.rollcall.registry.election.RecorderElection.Delay;
 import dev.rollcall.registry.history.RecordingSession.Limits;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
@@ -47,7 +48,7 @@ public final class History {
 
     private static final Delay CLIENT_DELAY = new Delay(1_000, 3_500);
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final LongSupplier emptyRevision;
     private final Recorder recorder;
     private final RecorderElection election;
@@ -67,11 +68,11 @@ public final class History {
      *     no keys of its own
      */
     public History(Vertx vertx, KeyValue store, String agent, boolean member, EndpointTable table) {
-        this(new EventLoopExecutor(vertx), store, agent, member, table);
+        this(new VertxEventLoop(vertx), store, agent, member, table);
     }
 
     /** Uses the given loop, for example that of a simulation. */
-    public History(EventLoopExecutor loop, KeyValue store, String agent, boolean member, EndpointTable table) {
+    public History(EventLoop loop, KeyValue store, String agent, boolean member, EndpointTable table) {
         this(loop, store, agent, member ? MEMBER_DELAY : CLIENT_DELAY, LIMITS, () -> revisionWithoutInstances(table));
         this.ready = table.ready();
     }
@@ -88,13 +89,7 @@ public final class History {
     }
 
     /** @param emptyRevision returns a store revision without instances; 0 if there are instances; or {@link #UNKNOWN} */
-    History(
-            EventLoopExecutor loop,
-            KeyValue store,
-            String agent,
-            Delay delay,
-            Limits limits,
-            LongSupplier emptyRevision) {
+    History(EventLoop loop, KeyValue store, String agent, Delay delay, Limits limits, LongSupplier emptyRevision) {
         this.loop = loop;
         this.emptyRevision = emptyRevision;
         this.reader = new HistoryReader(loop, store);

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.history;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Page;
@@ -12,7 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the history from the store. Thread-safe. */
-public record HistoryReader(EventLoopExecutor loop, KeyValue store) {
+public record HistoryReader(EventLoop loop, KeyValue store) {
     /** Maximum number of events in one result. */
     public static final int MAX_EVENTS = 1_000;
 
@@ -53,7 +53,7 @@ public record HistoryReader(EventLoopExecutor loop, KeyValue store) {
     /** Reads events. Without a quorum, it reads what one member has. */
     public Future<Result> read(Query query) {
         // An executor for each call, so that a long read does not delay others on the same event loop.
-        TimedStore timed = new TimedStore(loop.onCallersLoop(), store);
+        TimedStore timed = new TimedStore(loop.callersLoop(), store);
         return Read.run(timed, query, false).recover(unavailable -> Read.run(timed, query, true));
     }
 

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.history;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.history.RecordingSession.Limits;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import io.vertx.core.Future;
@@ -20,7 +20,7 @@ final class Recorder {
     private static final long OFFER_MS = 60_000;
     private static final int MAX_OFFERS = 500;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final TimedStore store;
     private final Limits limits;
     private final Backoff backoff;

@@ -1,9 +1,9 @@
 package dev.rollcall.registry.history;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.history.HistoryLoader.Loaded;
 import dev.rollcall.registry.history.InstanceTracker.Observed;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -48,7 +48,7 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
     /** Above this delay between a change and its event, the event is marked as late. */
     private static final long LATE_MS = 5_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final TimedStore store;
     private final Compare recorder;
     private final Loaded loaded;

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.imports;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.imports.ImportWriter.Write;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -41,14 +41,14 @@ public final class AbandonedImports {
     private static final int MAX_SOURCES = 1_000;
     private static final int PAGE = 240;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private Sources sources = new Sources();
     private @Nullable KeyMirror<Change> mirror;
     private Future<Void> sweep = Future.succeededFuture();
     private volatile int count;
 
-    public AbandonedImports(EventLoopExecutor loop, KeyValue store) {
+    public AbandonedImports(EventLoop loop, KeyValue store) {
         this.loop = loop;
         this.store = store;
     }

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.imports;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param fence conditions of each batch, which fail when another process has taken over
  */
-record ImportWriter(EventLoopExecutor loop, KeyValue store, String source, List<Compare> fence) {
+record ImportWriter(EventLoop loop, KeyValue store, String source, List<Compare> fence) {
     static final long CALL_TIMEOUT_MS = 10_000;
 
     /** An instance has two keys, and etcd allows 128 operations. */

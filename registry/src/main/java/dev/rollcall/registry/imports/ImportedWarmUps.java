@@ -1,6 +1,6 @@
 package dev.rollcall.registry.imports;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.WarmUp;
 import java.util.ArrayList;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * a step begins when this importer sees it in the store. Confined to its loop.
  */
 final class ImportedWarmUps {
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Consumer<String> onDue;
     /** The services with an instance that warms up. */
     private final Map<String, Running> services = new HashMap<>();
@@ -28,7 +28,7 @@ final class ImportedWarmUps {
     private record Step(int number, long endMs) {}
 
     /** @param onDue gets a service in which the time of a step has ended */
-    ImportedWarmUps(EventLoopExecutor loop, Consumer<String> onDue) {
+    ImportedWarmUps(EventLoop loop, Consumer<String> onDue) {
         this.loop = loop;
         this.onDue = onDue;
     }

@@ -1,9 +1,9 @@
 package dev.rollcall.registry.imports;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.election.RecorderElection;
 import dev.rollcall.registry.imports.ImportWriter.Write;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
@@ -43,7 +43,7 @@ public final class Importer {
 
     private static final RecorderElection.Delay DELAY = new RecorderElection.Delay(0, 200);
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final Options options;
     private final Source source;
@@ -91,7 +91,7 @@ public final class Importer {
         void electionChanged();
     }
 
-    public Importer(EventLoopExecutor loop, KeyValue store, Options options, Source source) {
+    public Importer(EventLoop loop, KeyValue store, Options options, Source source) {
         this.loop = loop;
         this.store = store;
         this.options = options;

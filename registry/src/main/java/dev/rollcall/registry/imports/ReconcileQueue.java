@@ -1,6 +1,6 @@
 package dev.rollcall.registry.imports;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import io.vertx.core.Future;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -16,7 +16,7 @@ public final class ReconcileQueue {
     private static final int MAX_RUNNING = 8;
     private static final long RETRY_MS = 2_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Function<String, Future<?>> task;
     private final BiConsumer<String, String> outcomes;
     private final Set<String> waiting = new LinkedHashSet<>();
@@ -31,8 +31,7 @@ public final class ReconcileQueue {
     }
 
     /** @param outcomes gets the key and the problem of each task; empty after a success */
-    public ReconcileQueue(
-            EventLoopExecutor loop, Function<String, Future<?>> task, BiConsumer<String, String> outcomes) {
+    public ReconcileQueue(EventLoop loop, Function<String, Future<?>> task, BiConsumer<String, String> outcomes) {
         this.loop = loop;
         this.task = task;
         this.outcomes = outcomes;

@@ -1,9 +1,9 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.Probe;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.HostPort;
@@ -42,7 +42,7 @@ final class CrashDetector {
     private static final List<Integer> AFTER_CONNECT_MS =
             IntStream.range(0, 480).mapToObj(probe -> probe == 0 ? 0 : 250).toList();
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Registration.Shared shared;
     private final Registration registration;
 

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.net.Backoff;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Get;
@@ -28,7 +28,7 @@ final class CriticalTimer {
 
     private static final long MIN_LEASE_SECONDS = 86_400;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final long minMs;
     private final Runnable onExpired;
@@ -50,7 +50,7 @@ final class CriticalTimer {
      * @param minMs normally {@link #MIN_MS}
      * @param onExpired runs on the loop when the instance has not been healthy for the limit
      */
-    CriticalTimer(EventLoopExecutor loop, KeyValue store, long minMs, Runnable onExpired) {
+    CriticalTimer(EventLoop loop, KeyValue store, long minMs, Runnable onExpired) {
         this.loop = loop;
         this.backoff = new Backoff(1_000, 30_000, loop.random());
         this.store = store;

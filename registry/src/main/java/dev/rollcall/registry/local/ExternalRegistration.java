@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -35,7 +35,7 @@ public final class ExternalRegistration {
         }
     }
 
-    public static EventLoopExecutor loopOf(LocalServices local) {
+    public static EventLoop loopOf(LocalServices local) {
         return local.shared().loop();
     }
 

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.agents.AgentRecord;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
 
@@ -16,12 +16,12 @@ final class FleetCount {
     /** Each running agent has a record, and a key under its lease. */
     private static final int KEYS_PER_AGENT = 2;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final EndpointTable table;
     private long nextMs = Long.MIN_VALUE;
 
-    FleetCount(EventLoopExecutor loop, KeyValue store, EndpointTable table) {
+    FleetCount(EventLoop loop, KeyValue store, EndpointTable table) {
         this.loop = loop;
         this.store = store;
         this.table = table;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.Future;
@@ -40,7 +40,7 @@ public final class Handover {
     private static final long CALL_TIMEOUT_MS = 5_000;
     private static final long TAKEOVER_POLL_MS = 500;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Registration.Shared shared;
     private final Registrations registrations;
     private BooleanSupplier agentRecordWritten = () -> true;

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.net.Backoff;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.Instance;
@@ -46,7 +46,7 @@ final class InstanceReconciler implements SharedLease.Holder {
     /** A healthy store has taken a write by then, so the table of this agent needs no status that the store lacks. */
     private static final long OVERRULE_AFTER_MS = 500;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Registration.Shared shared;
     private final Registration desired;
     private final InstanceKeys keys;

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.local.RequestFailedException.Kind;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.Instance;
@@ -48,7 +48,7 @@ public final class InstanceRequests {
     /** Any client of the store can write a reply. */
     private static final long MAX_DRAIN_DELAY_MS = TimeUnit.HOURS.toMillis(1);
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final TimedStore store;
     private final LocalServices local;
     private final EndpointTable table;
@@ -56,7 +56,7 @@ public final class InstanceRequests {
     private int open;
 
     /** @param store reads and watches the records */
-    public InstanceRequests(EventLoopExecutor loop, KeyValue store, LocalServices local, EndpointTable table) {
+    public InstanceRequests(EventLoop loop, KeyValue store, LocalServices local, EndpointTable table) {
         this.loop = loop;
         this.store = new TimedStore(loop, store);
         this.local = local;

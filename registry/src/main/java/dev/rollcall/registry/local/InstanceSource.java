@@ -4,9 +4,9 @@ import dev.rollcall.common.store.KeySource;
 import dev.rollcall.common.store.Pacing;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.port.KeyValue.Change;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,20 +27,16 @@ final class InstanceSource implements KeySource<Change> {
     }
 
     @Override
-    public CompletionStage<Long> list(Consumer<List<Change>> pages) {
-        return shared.batches()
-                .read(keys.keys())
-                .map(read -> {
-                    pages.accept(read.found().stream()
-                            .map(pair -> new Change(pair, false))
-                            .toList());
-                    return read.revision();
-                })
-                .toCompletionStage();
+    public Future<Long> list(Consumer<List<Change>> pages) {
+        return shared.batches().read(keys.keys()).map(read -> {
+            pages.accept(
+                    read.found().stream().map(pair -> new Change(pair, false)).toList());
+            return read.revision();
+        });
     }
 
     @Override
-    public CompletionStage<Sample> sample(Query query) {
+    public Future<Sample> sample(Query query) {
         return keys.sample(query);
     }
 
@@ -66,20 +62,20 @@ final class InstanceSource implements KeySource<Change> {
     }
 
     private final class DeferredWatch implements Watch {
-        private final CompletableFuture<Void> opened = new CompletableFuture<>();
+        private final Promise<Void> opened = Promise.promise();
         private @Nullable Watch open;
         private boolean closed;
 
         void open(long fromRevision, Handler<Change> handler) {
             if (!closed) {
                 open = keys.watch(fromRevision, handler);
-                var unused = open.opened().thenRun(() -> opened.complete(null));
+                open.opened().onSuccess(opened::complete);
             }
         }
 
         @Override
-        public CompletionStage<Void> opened() {
-            return opened;
+        public Future<Void> opened() {
+            return opened.future();
         }
 
         @Override

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.LeaseSource;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -24,12 +24,12 @@ import java.util.Map;
  * conflict, or if the store is etcd.
  */
 final class LeaseWatches {
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final Map<Long, Watched> byLease = new HashMap<>();
     private final Map<String, InstanceKeys> byKey = new LinkedHashMap<>();
 
-    LeaseWatches(EventLoopExecutor loop, KeyValue store) {
+    LeaseWatches(EventLoop loop, KeyValue store) {
         this.loop = loop;
         this.store = store;
     }

@@ -1,9 +1,9 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.check.CheckView;
 import dev.rollcall.registry.check.HealthChecks;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NodeState;
@@ -28,7 +28,7 @@ public final class LocalNode {
     /** A report that only renews a TTL replaces the whole file, so it is saved with this delay. */
     private static final long RENEWAL_MS = 1_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final AgentUser user;
     private final Registrations registrations;
     private final Supplier<Future<Void>> save;

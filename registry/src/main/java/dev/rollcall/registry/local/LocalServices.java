@@ -1,11 +1,12 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.local.InstanceModes.Drain;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
@@ -48,7 +49,7 @@ public final class LocalServices {
     /** The reason of a maintenance mode that was given none. */
     public static final String DEFAULT_MAINTENANCE = "in maintenance mode, no reason given";
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final EndpointTable table;
     private final long drainDelayMs;
     /** Who requests the changes; empty for this agent. */
@@ -72,14 +73,14 @@ public final class LocalServices {
             AgentIdentity agent,
             EndpointTable table,
             LocalServicesOptions options) {
-        this(new EventLoopExecutor(vertx), store, loop -> new Probes(loop, hosts), agent, table, options);
+        this(new VertxEventLoop(vertx), store, loop -> new Probes(loop, hosts), agent, table, options);
     }
 
     /** Uses the given loop and probes, for example those of a simulation. */
     public LocalServices(
-            EventLoopExecutor loop,
+            EventLoop loop,
             KeyValue store,
-            Function<EventLoopExecutor, Probes> newProbes,
+            Function<EventLoop, Probes> newProbes,
             AgentIdentity agent,
             EndpointTable table,
             LocalServicesOptions options) {

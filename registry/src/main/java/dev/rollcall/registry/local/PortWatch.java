@@ -1,8 +1,8 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.HealthChecks;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Failure;
@@ -23,7 +23,7 @@ final class PortWatch {
     private static final long FIRST_RESULT_MS = 20;
     private static final int MAX_SILENT_PROBES = 3;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Registration.Shared shared;
     private final HealthChecks checks;
     private final Runnable onChange;

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.agents.AgentRecord;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.LeaseState;
@@ -32,7 +32,7 @@ public final class Presence {
     private static final long DENIED_MS = 60_000;
     private static final long EXPIRE_USES_MS = 300_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Registration.Shared shared;
     private final LocalServices local;
     private final EndpointTable table;

@@ -1,13 +1,13 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.check.HealthChecks;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.check.ReportedStatus;
 import dev.rollcall.registry.local.InstanceModes.Drain;
 import dev.rollcall.registry.local.InstanceReconciler.Goal;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTags;
@@ -128,7 +128,7 @@ final class Registration {
      * @param conditions returns further conditions of each write
      */
     record Shared(
-            EventLoopExecutor loop,
+            EventLoop loop,
             KeyValue store,
             InstanceOrigin origin,
             SharedLease.Pool leases,

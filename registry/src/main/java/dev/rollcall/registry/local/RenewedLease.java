@@ -1,7 +1,7 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.LeaseKeeper;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 public final class RenewedLease {
     private static final Logger LOG = LoggerFactory.getLogger(RenewedLease.class);
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final Runnable onLost;
     private final LongConsumer onDenied;
@@ -25,12 +25,12 @@ public final class RenewedLease {
     private @Nullable LeaseKeeper keeper;
 
     /** @param onLost runs on the loop when the store reports that the lease no longer exists */
-    public RenewedLease(EventLoopExecutor loop, KeyValue store, Runnable onLost) {
+    public RenewedLease(EventLoop loop, KeyValue store, Runnable onLost) {
         this(loop, store, onLost, denied -> {});
     }
 
     /** @param onDenied gets a lease whose renewal the store has denied; it is lost unless this detaches it */
-    RenewedLease(EventLoopExecutor loop, KeyValue store, Runnable onLost, LongConsumer onDenied) {
+    RenewedLease(EventLoop loop, KeyValue store, Runnable onLost, LongConsumer onDenied) {
         this.onDenied = onDenied;
         this.loop = loop;
         this.store = store;
@@ -52,12 +52,11 @@ public final class RenewedLease {
 
     /** Requests a lease. */
     public Future<Void> grant(int ttlSeconds) {
-        return loop.timed(store.pacing(), store.grant(ttlSeconds)).map(grant -> {
+        return store.pacing().timed(loop, store.grant(ttlSeconds)).map(grant -> {
             long granted = grant.leaseId();
             detach();
             id = granted;
-            keeper = new LeaseKeeper(
-                    loop, grant.ttlSeconds(), () -> renew(granted).toCompletionStage(), this::lost);
+            keeper = new LeaseKeeper(loop, grant.ttlSeconds(), () -> renew(granted), this::lost);
             keeper.start();
             return null;
         });

@@ -2,7 +2,7 @@ package dev.rollcall.registry.local;
 
 import dev.rollcall.common.file.AtomicFile;
 import dev.rollcall.common.file.PrivateFiles;
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.InvalidServiceException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -47,7 +47,7 @@ final class SavedServicesFile {
     private static final long RENEWALS_MS = 1_000;
     private static final long RETRY_MS = 2_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Path path;
     private final Registrations content;
     private final Supplier<SavedServices> whole;
@@ -82,7 +82,7 @@ final class SavedServicesFile {
     /** The open lock file; holds the lock until it is closed. */
     private volatile @Nullable FileChannel lock;
 
-    SavedServicesFile(EventLoopExecutor loop, Path path, Registrations content, Supplier<SavedServices> whole) {
+    SavedServicesFile(EventLoop loop, Path path, Registrations content, Supplier<SavedServices> whole) {
         this.whole = whole;
         this.loop = loop;
         this.path = path;

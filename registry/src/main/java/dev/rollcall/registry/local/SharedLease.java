@@ -1,7 +1,7 @@
 package dev.rollcall.registry.local;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.Pacing;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
@@ -32,7 +32,7 @@ final class SharedLease {
     private static final long LATE_WRITE_MS = 10_000;
 
     private final Pool pool;
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final int ttlSeconds;
     private final RenewedLease lease;
     private final StrayKeys strays;
@@ -64,13 +64,13 @@ final class SharedLease {
     /** The leases of one agent. */
     static final class Pool {
         final LeaseWatches watches;
-        private final EventLoopExecutor loop;
+        private final EventLoop loop;
         private final KeyValue store;
         private final Map<Integer, SharedLease> byTtl = new HashMap<>();
         private long handoverLease;
         private boolean handingOver;
 
-        Pool(EventLoopExecutor loop, KeyValue store) {
+        Pool(EventLoop loop, KeyValue store) {
             this.loop = loop;
             this.store = store;
             this.watches = new LeaseWatches(loop, store);

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.port.KeyValue;
@@ -20,7 +20,7 @@ public final class SiteGuard {
     private static final Logger LOG = LoggerFactory.getLogger(SiteGuard.class);
     private static final long RETRY_MS = 3_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final EndpointTable table;
     private final Runnable onChange;
     private volatile String datacenter = "";
@@ -28,7 +28,7 @@ public final class SiteGuard {
     private volatile @Nullable String refusal;
     private Future<String> name = Future.failedFuture("not read yet");
 
-    SiteGuard(EventLoopExecutor loop, EndpointTable table, Runnable onChange) {
+    SiteGuard(EventLoop loop, EndpointTable table, Runnable onChange) {
         this.loop = loop;
         this.table = table;
         this.onChange = onChange;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.port.CompareAndRetry;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -26,14 +26,14 @@ final class StrayKeys {
     private static final CompareAndRetry RETRY =
             new CompareAndRetry(10, () -> new IllegalStateException("the keys keep changing"));
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final LongSupplier lease;
     private final Set<String> unwanted = new LinkedHashSet<>();
     private Future<Void> deleted = Future.succeededFuture();
 
     /** @param lease returns the current id of the lease, 0 if it is gone or its keys have to stay */
-    StrayKeys(EventLoopExecutor loop, KeyValue store, LongSupplier lease) {
+    StrayKeys(EventLoop loop, KeyValue store, LongSupplier lease) {
         this.loop = loop;
         this.store = store;
         this.lease = lease;

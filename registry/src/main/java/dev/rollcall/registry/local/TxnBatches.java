@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -28,7 +28,7 @@ final class TxnBatches {
 
     private static final int MAX_CHARS = 128 << 10;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final Batch reads = new Batch();
     private final Batch writes = new Batch();
@@ -47,7 +47,7 @@ final class TxnBatches {
         }
     }
 
-    TxnBatches(EventLoopExecutor loop, KeyValue store) {
+    TxnBatches(EventLoop loop, KeyValue store) {
         this.loop = loop;
         this.store = store;
     }
@@ -91,7 +91,7 @@ final class TxnBatches {
     }
 
     private Future<TxnResult> send(List<Compare> compares, List<Op> success, List<Op> failure) {
-        return loop.timed(store.pacing(), store.txn(compares, success, failure));
+        return store.pacing().timed(loop, store.txn(compares, success, failure));
     }
 
     private void sendTogether(List<Txn> txns) {

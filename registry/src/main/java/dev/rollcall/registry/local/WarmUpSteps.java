@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.WarmUp;
 
@@ -9,7 +9,7 @@ import dev.rollcall.registry.model.WarmUp;
  * instance is drained, the store is unavailable or the agent is stopped. Confined to its loop.
  */
 final class WarmUpSteps {
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Runnable onChange;
 
     private int step = WarmUp.FIRST;
@@ -21,7 +21,7 @@ final class WarmUpSteps {
     private boolean wasReset;
 
     /** @param onChange runs when the time of a step has ended */
-    WarmUpSteps(EventLoopExecutor loop, Runnable onChange) {
+    WarmUpSteps(EventLoop loop, Runnable onChange) {
         this.loop = loop;
         this.onChange = onChange;
     }

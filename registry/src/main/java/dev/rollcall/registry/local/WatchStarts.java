@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -14,11 +14,11 @@ final class WatchStarts {
 
     private static final long INTERVAL_MS = 1_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final List<Runnable> waiting = new ArrayList<>();
     private int inInterval;
 
-    WatchStarts(EventLoopExecutor loop) {
+    WatchStarts(EventLoop loop) {
         this.loop = loop;
     }
 

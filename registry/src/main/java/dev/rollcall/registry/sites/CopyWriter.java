@@ -1,10 +1,10 @@
 package dev.rollcall.registry.sites;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.common.text.Sha256;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.imports.ReconcileQueue;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOrigin;
@@ -65,7 +65,7 @@ final class CopyWriter {
             "the site changes faster than this store may grow: find the instances that flap there, or copy fewer services");
 
     private final SiteImporters shared;
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final String prefix;
     private final List<Compare> fence;
     private final Runnable onCaughtUp;

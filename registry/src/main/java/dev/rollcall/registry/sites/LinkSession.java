@@ -1,7 +1,7 @@
 package dev.rollcall.registry.sites;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.text.PlainText;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.LinkState.Phase;
 import dev.rollcall.registry.model.SiteDirectory;
@@ -39,7 +39,7 @@ final class LinkSession {
     private static final long MAX_REPORT_MS = 60_000;
 
     private final SiteImporters shared;
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final String site;
     private final SiteLink link;
     private final List<Compare> fence;

@@ -1,9 +1,9 @@
 package dev.rollcall.registry.sites;
 
 import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.election.RecorderElection;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.LinkState;
@@ -31,7 +31,7 @@ final class SiteImporter {
 
     final String site;
     private final SiteImporters shared;
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final String key;
     private KeyMirror<Change> mirror;
     private @Nullable SiteLink link;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.sites;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SiteLink;
@@ -19,7 +19,7 @@ import java.util.function.Predicate;
 public final class SiteImporters {
     private static final long TICK_MS = 1_000;
 
-    final EventLoopExecutor loop;
+    final EventLoop loop;
     final TimedStore store;
     final EndpointTable table;
     final Options options;
@@ -50,7 +50,7 @@ public final class SiteImporters {
     public record Connection(KeyValue store, Predicate<Instance> isReachable, Runnable close) {}
 
     /** Has to precede the start of the table. */
-    public SiteImporters(EventLoopExecutor loop, KeyValue store, EndpointTable table, Options options) {
+    public SiteImporters(EventLoop loop, KeyValue store, EndpointTable table, Options options) {
         this.loop = loop;
         this.store = new TimedStore(loop, store);
         this.table = table;

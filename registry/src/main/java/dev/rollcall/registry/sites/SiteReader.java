@@ -1,7 +1,7 @@
 package dev.rollcall.registry.sites;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.MovedPrefix;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -38,7 +38,7 @@ final class SiteReader {
     private static final long REREAD_MS = 5_000;
 
     private final SiteImporters shared;
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final String site;
     private final SiteLink link;
     private final Consumer<Set<String>> onChange;

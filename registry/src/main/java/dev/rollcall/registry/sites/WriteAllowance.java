@@ -1,6 +1,6 @@
 package dev.rollcall.registry.sites;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -18,7 +18,7 @@ final class WriteAllowance {
     private static final long REPORTED_PAUSE_MS = 10_000;
     private static final int MAX_REPORTED = 10;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final LongSupplier bytesPerHour;
     private final Consumer<String> onResumed;
 
@@ -27,7 +27,7 @@ final class WriteAllowance {
     /** When the rate will have covered all writes so far. */
     private double coveredAtMs;
 
-    WriteAllowance(EventLoopExecutor loop, LongSupplier bytesPerHour, Consumer<String> onResumed) {
+    WriteAllowance(EventLoop loop, LongSupplier bytesPerHour, Consumer<String> onResumed) {
         this.onResumed = onResumed;
         this.loop = loop;
         this.bytesPerHour = bytesPerHour;

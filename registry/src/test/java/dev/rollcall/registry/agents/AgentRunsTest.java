@@ -4,9 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.ManualScheduler;
+import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.fixture.RetainedHeap;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.NodeState;
 import io.vertx.core.Future;
@@ -25,14 +24,13 @@ import org.junit.jupiter.api.Test;
 /** The list of agents, the nodes and the metrics agree on which agents are alive. */
 class AgentRunsTest {
     private final Vertx vertx = Vertx.vertx();
-    private final ManualScheduler clock = new ManualScheduler(1_000_000_000_000L);
-    private final EventLoopExecutor loop = new EventLoopExecutor(vertx, clock);
+    private final ManualLoop clock = new ManualLoop(vertx, 1_000_000_000_000L);
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx, () -> clock::run);
     private final JsonArray members = new JsonArray();
     private final NodeList nodes = new NodeList(
-            loop,
+            clock,
             store,
-            new ServerList(() -> Future.succeededFuture(members), loop::nanoTime),
+            new ServerList(() -> Future.succeededFuture(members), clock::nanoTime),
             () -> new Nodes.Host("self", "", Nodes.Agent.ALIVE, NodeState.NONE, 0),
             () -> false,
             1 << 20);
@@ -61,7 +59,7 @@ class AgentRunsTest {
 
     private Map<String, Boolean> aliveAgents() {
         Map<String, Boolean> alive = new TreeMap<>();
-        get(new AgentList(store, loop::currentTimeMillis, 1 << 20).read(null, false))
+        get(new AgentList(store, clock::currentTimeMillis, 1 << 20).read(null, false))
                 .entries()
                 .forEach(entry -> alive.put(entry.agent().id(), entry.alive()));
         return alive;
@@ -70,7 +68,7 @@ class AgentRunsTest {
     @Test
     void readersAgreeAfterRandomStartsHandoversCrashesAndStops() {
         SplittableRandom random = new SplittableRandom(Long.getLong("test.seed", 1));
-        VanishedAgents metrics = new VanishedAgents(loop, store, 1 << 20);
+        VanishedAgents metrics = new VanishedAgents(clock, store, 1 << 20);
         metrics.start();
         for (int step = 0; step < 300; step++) {
             AgentIdentity run = new AgentIdentity("a" + random.nextInt(4), 1 + random.nextInt(2));
@@ -106,10 +104,9 @@ class AgentRunsTest {
 
     @Test
     void countsItsRealMemoryAfterChurn() {
-        VanishedAgents agents = new VanishedAgents(loop, store, 1 << 20);
+        VanishedAgents agents = new VanishedAgents(clock, store, 1 << 20);
         agents.start();
-        RetainedHeap heap =
-                new RetainedHeap(agents, EventLoopExecutor.class, InMemoryKeyValue.class, ManualScheduler.class);
+        RetainedHeap heap = new RetainedHeap(agents, InMemoryKeyValue.class, ManualLoop.class);
         for (int i = 0; i < 3_000; i++) {
             AgentIdentity run = new AgentIdentity("a" + i, 1);
             String key = AgentRecord.key("", run);

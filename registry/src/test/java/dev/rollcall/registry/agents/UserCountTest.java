@@ -4,8 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.ManualScheduler;
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.ServiceUsers;
 import io.vertx.core.Vertx;
@@ -19,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class UserCountTest {
     private final Vertx vertx = Vertx.vertx();
-    private final ManualScheduler clock = new ManualScheduler(1_000_000_000_000L);
+    private final ManualLoop clock = new ManualLoop(vertx, 1_000_000_000_000L);
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx, () -> clock::run);
 
     @AfterEach
@@ -29,7 +28,7 @@ class UserCountTest {
 
     @Test
     void electedAgentCountsTheUsersOfALargeClusterAfterEachChange() {
-        new VanishedAgents(new EventLoopExecutor(vertx, clock), store, Long.MAX_VALUE).start();
+        new VanishedAgents(clock, store, Long.MAX_VALUE).start();
         IntStream.range(0, ServiceUsers.FEW).forEach(this::addAgent);
         clock.advance(Duration.ofMinutes(1));
         assertNull(store.get(ServiceUsers.KEY));

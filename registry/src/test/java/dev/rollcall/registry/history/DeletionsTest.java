@@ -3,6 +3,8 @@ package dev.rollcall.registry.history;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.agents.ExternalNode;
 import dev.rollcall.registry.election.RecorderElection.Delay;
 import dev.rollcall.registry.fixture.Await;
@@ -10,7 +12,6 @@ import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.local.ExternalService;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
@@ -29,12 +30,12 @@ class DeletionsTest {
 
     private final Vertx vertx = Vertx.vertx();
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx);
-    private final HistoryReader reader = new HistoryReader(new EventLoopExecutor(vertx), store);
+    private final HistoryReader reader = new HistoryReader(new VertxEventLoop(vertx), store);
 
     @BeforeEach
     void startVoters() {
         for (String name : List.of("a", "b", "c")) {
-            EventLoopExecutor loop = new EventLoopExecutor(vertx);
+            EventLoop loop = new VertxEventLoop(vertx);
             History history = new History(loop, store, name, new Delay(0, 50), new Limits(100, 60_000), () -> 0);
             history.start();
             new Deletions(new TimedStore(loop, store), () -> true, history::offer).start();

@@ -2,6 +2,8 @@ package dev.rollcall.registry.history;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.election.RecorderElection.Delay;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
@@ -9,7 +11,6 @@ import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.fixture.VertxHosts;
 import dev.rollcall.registry.history.HistoryReader.Query;
 import dev.rollcall.registry.history.RecordingSession.Limits;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Put;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class EarlierLossesTest {
     private final Vertx vertx = Vertx.vertx();
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx);
-    private final HistoryReader reader = new HistoryReader(new EventLoopExecutor(vertx), store);
+    private final HistoryReader reader = new HistoryReader(new VertxEventLoop(vertx), store);
     private final List<Long> leases = new ArrayList<>();
 
     @AfterEach
@@ -40,8 +41,7 @@ class EarlierLossesTest {
         register("reduced", Status.PASSING, "a", "b", "c");
         register("single", Status.PASSING, "a");
         EndpointTable running = table();
-        new History(new EventLoopExecutor(vertx), store, "a", new Delay(0, 5), new Limits(1_000, 60_000), () -> 0)
-                .start();
+        new History(new VertxEventLoop(vertx), store, "a", new Delay(0, 5), new Limits(1_000, 60_000), () -> 0).start();
         awaitEvents(13);
         leases.forEach(store::expire);
         register("reduced", Status.PASSING, "d");
@@ -49,7 +49,7 @@ class EarlierLossesTest {
         Await.value(running.confirmLosses("confirmed"));
 
         EndpointTable started = table();
-        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        EventLoop loop = new VertxEventLoop(vertx);
         Await.value(loop.call(() -> new EarlierLosses(reader, started).restore()));
         Await.until("the suspects are listed", () -> started.snapshot().protectedServices() > 0);
 
@@ -62,8 +62,8 @@ class EarlierLossesTest {
     @Test
     void instanceThatIsBackAndDrainedIsNoSuspectWhileTheHistoryIsBehind() {
         register("lost", Status.PASSING, "a", "b", "c", "d");
-        History recorder = new History(
-                new EventLoopExecutor(vertx), store, "a", new Delay(0, 5), new Limits(1_000, 60_000), () -> 0);
+        History recorder =
+                new History(new VertxEventLoop(vertx), store, "a", new Delay(0, 5), new Limits(1_000, 60_000), () -> 0);
         recorder.start();
         awaitEvents(4);
         leases.forEach(store::expire);
@@ -72,7 +72,7 @@ class EarlierLossesTest {
         register("lost", Status.DRAINING, "a");
 
         EndpointTable started = table();
-        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        EventLoop loop = new VertxEventLoop(vertx);
         Await.value(loop.call(() -> new EarlierLosses(reader, started).restore()));
         Await.until("the suspects are listed", () -> started.snapshot().protectedServices() > 0);
 

@@ -3,6 +3,8 @@ package dev.rollcall.registry.history;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.election.RecorderElection;
 import dev.rollcall.registry.election.RecorderElection.Delay;
@@ -12,7 +14,6 @@ import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.history.HistoryReader.Query;
 import dev.rollcall.registry.history.HistoryReader.Result;
 import dev.rollcall.registry.history.RecordingSession.Limits;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Failure;
@@ -51,7 +52,7 @@ class HistoryTest {
 
     private final Vertx vertx = Vertx.vertx();
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx);
-    private final HistoryReader reader = new HistoryReader(new EventLoopExecutor(vertx), store);
+    private final HistoryReader reader = new HistoryReader(new VertxEventLoop(vertx), store);
     private final List<History> agents = new ArrayList<>();
 
     @AfterEach
@@ -142,7 +143,7 @@ class HistoryTest {
 
     @Test
     void recordsInstancesThatDoNotFitIntoItsMemory() {
-        new History(new EventLoopExecutor(vertx), store, "a", new Delay(0, 5), new Limits(4, CHECK_MS, 1), () -> 0)
+        new History(new VertxEventLoop(vertx), store, "a", new Delay(0, 5), new Limits(4, CHECK_MS, 1), () -> 0)
                 .start();
         Records.put(store, "first", "f");
         awaitEvents("first", "registered");
@@ -182,7 +183,7 @@ class HistoryTest {
     @Test
     void writesNothingWithoutInstancesAndWhenNothingHappens() {
         History idle = new History(
-                new EventLoopExecutor(vertx),
+                new VertxEventLoop(vertx),
                 store,
                 "idle",
                 new Delay(0, 1),
@@ -229,10 +230,10 @@ class HistoryTest {
                         method.getName().equals("pacing") ? ofMany.pacing() : method.invoke(store, arguments));
         Records.put(store, "orders", "o1");
         History client = new History(
-                new EventLoopExecutor(vertx), crowded, "c", new Delay(0, 1), new Limits(100, CHECK_MS), () -> 0);
+                new VertxEventLoop(vertx), crowded, "c", new Delay(0, 1), new Limits(100, CHECK_MS), () -> 0);
         client.start();
         History member = new History(
-                new EventLoopExecutor(vertx), store, "m", new Delay(300, 300), new Limits(100, CHECK_MS), () -> 0);
+                new VertxEventLoop(vertx), store, "m", new Delay(300, 300), new Limits(100, CHECK_MS), () -> 0);
         member.start();
         Await.until("one is elected", () -> client.isRecorder() || member.isRecorder());
         assertTrue(member.isRecorder());
@@ -306,7 +307,7 @@ class HistoryTest {
 
     @Test
     void continuesAtOnceAfterFullQueue() {
-        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        EventLoop loop = new VertxEventLoop(vertx);
         Recorder recorder = new Recorder(
                 new TimedStore(loop, store), new Limits(0, 60_000), new Backoff(3_600_000, 3_600_000, new Random(1)));
         loop.run(() -> recorder.start(new Compare("recorder", 0)));
@@ -463,7 +464,7 @@ class HistoryTest {
 
     private History start(String name, int queue, LongSupplier emptyRevision) {
         History agent = new History(
-                new EventLoopExecutor(vertx), store, name, new Delay(0, 5), new Limits(queue, CHECK_MS), emptyRevision);
+                new VertxEventLoop(vertx), store, name, new Delay(0, 5), new Limits(queue, CHECK_MS), emptyRevision);
         agents.add(agent);
         agent.start();
         if (agents.size() == 1) {

@@ -2,12 +2,13 @@ package dev.rollcall.registry.history;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.election.RecorderElection.Delay;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.history.RecordingSession.Limits;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
@@ -33,7 +34,7 @@ class SiteHistoryTest {
     private static final String OPTIONS = "--to west --below 1 --return-after 0s";
 
     private final Vertx vertx = Vertx.vertx();
-    private final EventLoopExecutor loop = new EventLoopExecutor(vertx);
+    private final EventLoop loop = new VertxEventLoop(vertx);
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx);
     private final EndpointTable table = new EndpointTable(vertx, store);
 

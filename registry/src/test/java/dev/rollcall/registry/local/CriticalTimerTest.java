@@ -2,9 +2,10 @@ package dev.rollcall.registry.local;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,7 +18,7 @@ class CriticalTimerTest {
 
     private final Vertx vertx = Vertx.vertx();
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx);
-    private final EventLoopExecutor loop = new EventLoopExecutor(vertx);
+    private final EventLoop loop = new VertxEventLoop(vertx);
     private final AtomicInteger expired = new AtomicInteger();
 
     @AfterEach

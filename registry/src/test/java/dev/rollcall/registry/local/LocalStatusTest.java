@@ -13,9 +13,8 @@ import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.ManualScheduler;
+import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.fixture.VertxHosts;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
@@ -50,7 +49,7 @@ class LocalStatusTest {
     private final InMemoryKeyValue store = new InMemoryKeyValue(VERTX);
     private List<ServiceDefinition> configured = List.of();
     private CheckResult probed = new CheckResult(Outcome.REFUSED, "connection refused");
-    private ManualScheduler clock = new ManualScheduler(1_000_000_000_000L);
+    private ManualLoop clock = new ManualLoop(VERTX, 1_000_000_000_000L);
     private int run;
 
     @SuppressWarnings("NullAway.Init")
@@ -386,11 +385,10 @@ class LocalStatusTest {
 
     private void start(@Nullable Path file) {
         // A table on a real event loop would continue the operations that wait for it on a second thread.
-        EndpointTable table = EndpointTable.withProtection(
-                new EventLoopExecutor(VERTX, clock), store, loop -> new Probes(loop, new VertxHosts()));
+        EndpointTable table = EndpointTable.withProtection(clock, store, loop -> new Probes(loop, new VertxHosts()));
         table.start();
         services = new LocalServices(
-                new EventLoopExecutor(VERTX, clock),
+                clock,
                 store,
                 loop -> new Probes(loop, new VertxHosts()) {
                     @Override
@@ -416,7 +414,7 @@ class LocalStatusTest {
                 Files.copy(file, after.resolve(file.getFileName()));
             }
         }
-        clock = new ManualScheduler(clock.currentTimeMillis() + downtime.toMillis());
+        clock = new ManualLoop(VERTX, clock.currentTimeMillis() + downtime.toMillis());
         start();
     }
 

@@ -2,6 +2,7 @@ package dev.rollcall.registry.local;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.Probe;
@@ -10,9 +11,8 @@ import dev.rollcall.registry.external.ExternalChecker;
 import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.ManualScheduler;
+import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.fixture.VertxHosts;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
@@ -41,7 +41,7 @@ public final class ManualCluster implements AutoCloseable {
     private final Path directory;
     private final List<Agent> running = new ArrayList<>();
 
-    private ManualScheduler current = new ManualScheduler(1_000_000_000_000L);
+    private ManualLoop current = new ManualLoop(vertx, 1_000_000_000_000L);
     private long nowMs = current.currentTimeMillis();
     private int runs;
 
@@ -71,8 +71,8 @@ public final class ManualCluster implements AutoCloseable {
 
     /** One run of an agent. */
     public final class Agent {
-        public final ManualScheduler clock = new ManualScheduler(nowMs);
-        public final EventLoopExecutor loop = new EventLoopExecutor(vertx, clock);
+        public final ManualLoop clock = new ManualLoop(vertx, nowMs);
+        public final EventLoop loop = clock;
         public final Path files = directory.resolve("run" + runs++);
         public final EndpointTable table;
         public final LocalServices services;
@@ -91,7 +91,7 @@ public final class ManualCluster implements AutoCloseable {
                     }
                 }
             }
-            Function<EventLoopExecutor, Probes> simulated = on -> new Probes(on, new VertxHosts()) {
+            Function<EventLoop, Probes> simulated = on -> new Probes(on, new VertxHosts()) {
                 @Override
                 public Probe of(CheckDefinition check) {
                     return () -> {

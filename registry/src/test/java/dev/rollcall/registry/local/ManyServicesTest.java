@@ -14,9 +14,8 @@ import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.ManualScheduler;
+import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.fixture.VertxHosts;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
@@ -55,7 +54,7 @@ class ManyServicesTest {
     @TempDir
     Path directory;
 
-    private ManualScheduler clock = new ManualScheduler(1_000_000_000_000L);
+    private ManualLoop clock = new ManualLoop(VERTX, 1_000_000_000_000L);
     private final InMemoryKeyValue store = new InMemoryKeyValue(VERTX, () -> clock::run);
     /** The methods of the store that the agent has called. */
     private final List<String> calls = new ArrayList<>();
@@ -378,10 +377,9 @@ class ManyServicesTest {
                     return method.invoke(store, arguments);
                 });
         // A table on a real event loop would continue the operations that wait for it on a second thread.
-        EndpointTable table = EndpointTable.withProtection(
-                new EventLoopExecutor(VERTX, clock), store, loop -> new Probes(loop, new VertxHosts()));
+        EndpointTable table = EndpointTable.withProtection(clock, store, loop -> new Probes(loop, new VertxHosts()));
         services = new LocalServices(
-                new EventLoopExecutor(VERTX, clock),
+                clock,
                 counted,
                 loop -> new Probes(loop, new VertxHosts()) {
                     @Override
@@ -405,7 +403,7 @@ class ManyServicesTest {
                 Files.copy(file, after.resolve(file.getFileName()));
             }
         }
-        clock = new ManualScheduler(clock.currentTimeMillis());
+        clock = new ManualLoop(VERTX, clock.currentTimeMillis());
         start();
     }
 

@@ -5,8 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.ManualScheduler;
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValue.TxnResult;
@@ -21,9 +20,9 @@ import org.junit.jupiter.api.Test;
 
 class TxnBatchesTest {
     private final Vertx vertx = Vertx.vertx();
-    private final ManualScheduler clock = new ManualScheduler(0);
+    private final ManualLoop clock = new ManualLoop(vertx, 0);
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx, () -> clock::run);
-    private final TxnBatches batches = new TxnBatches(new EventLoopExecutor(vertx, clock), store);
+    private final TxnBatches batches = new TxnBatches(clock, store);
 
     @AfterEach
     void close() {

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.sim;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.agents.VanishedAgents;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.Probe;
@@ -12,7 +13,6 @@ import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.LocalServicesOptions;
 import dev.rollcall.registry.local.Presence;
 import dev.rollcall.registry.local.StoreWriter;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.port.HostLookup;
@@ -48,28 +48,27 @@ final class Agent {
         this.world = world;
         this.host = host;
         ListInvariants invariants = new ListInvariants(world, this);
-        process = new SimulatedProcess(world.events, world.random.split(), invariants::check);
+        process = new SimulatedProcess(world.vertx, world.events, world.random.split(), invariants::check);
         link = new StoreLink(world.events, world.random.split(), world.store, process, host::writing);
-        EventLoopExecutor loop = new EventLoopExecutor(world.vertx, process);
-        KeyValue store = link.keyValue(world.vertx);
-        table = EndpointTable.withProtection(loop, store, this::probes);
+        KeyValue store = link.keyValue();
+        table = EndpointTable.withProtection(process, store, this::probes);
         onDemand = !host.member && world.random.nextBoolean();
         table.onDemand(new OnDemand(() -> onDemand, true, Set.of(), null));
         services = new LocalServices(
-                loop,
+                process,
                 store,
                 this::probes,
                 new AgentIdentity(host.name, process.currentTimeMillis()),
                 table,
                 new LocalServicesOptions(host.configured(), Duration.ofSeconds(1), host.savedServices(), false));
-        history = new History(loop, store, host.name, host.member, table);
-        requests = new InstanceRequests(loop, store, services, table);
-        external = new ExternalServices(loop, store, table);
+        history = new History(process, store, host.name, host.member, table);
+        requests = new InstanceRequests(process, store, services, table);
+        external = new ExternalServices(process, store, table);
         writer = (conditions, operations) -> store.txn(conditions, operations, List.of());
         history.preferMembers(() -> host.member, () -> Future.succeededFuture(world.membersAreAgents));
         history.electAlsoIf(external::exist);
         ExternalChecker checker = new ExternalChecker(services, external);
-        VanishedAgents agents = new VanishedAgents(loop, store, Long.MAX_VALUE);
+        VanishedAgents agents = new VanishedAgents(process, store, Long.MAX_VALUE);
         history.whileRecorder(checker::start, checker::stop);
         history.whileRecorder(elected -> agents.start(), agents::stop);
         presence = new Presence(services, table, new Presence.Self("", "", "", () -> "client"));
@@ -109,7 +108,7 @@ final class Agent {
         return check.id().equals(ExternalApps.CHECK) ? world.external.probe(this, check) : world.connect(host, check);
     }
 
-    private Probes probes(EventLoopExecutor loop) {
+    private Probes probes(EventLoop loop) {
         Probes simulated = new Probes(loop, HostLookup.system(world.vertx)) {
             @Override
             public Probe of(CheckDefinition check) {

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.sim;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
@@ -7,7 +8,6 @@ import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.LocalServicesOptions;
 import dev.rollcall.registry.local.Presence;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -48,12 +48,11 @@ final class CrowdAgent {
     CrowdAgent(Vertx vertx, Events events, SplittableRandom random, CrowdStore store, Role role) {
         this.role = role;
         boolean member = role.equals(Role.MEMBER);
-        this.process = new SimulatedProcess(events, random.split(), () -> {});
+        this.process = new SimulatedProcess(vertx, events, random.split(), () -> {});
         this.identity = new AgentIdentity(role.name(), process.currentTimeMillis());
-        EventLoopExecutor loop = new EventLoopExecutor(vertx, process);
-        this.link = new VoterLink(events, random.split(), store, process, loop, member);
+        this.link = new VoterLink(events, random.split(), store, process, member);
         KeyValue keys = link.keyValue();
-        table = EndpointTable.withProtection(loop, keys, CrowdAgent::probes);
+        table = EndpointTable.withProtection(process, keys, CrowdAgent::probes);
         table.onDemand(new OnDemand(() -> true, !role.holdsAll(), Set.copyOf(role.used()), null));
         List<ServiceDefinition> instances = role.offered().stream()
                 .map(service -> ServiceDefinition.named(service)
@@ -64,8 +63,8 @@ final class CrowdAgent {
                         .build())
                 .toList();
         LocalServices services = new LocalServices(
-                loop, keys, CrowdAgent::probes, identity, table, LocalServicesOptions.of(instances, Duration.ZERO));
-        History history = new History(loop, keys, role.name(), member, table);
+                process, keys, CrowdAgent::probes, identity, table, LocalServicesOptions.of(instances, Duration.ZERO));
+        History history = new History(process, keys, role.name(), member, table);
         history.preferMembers(() -> member, () -> Future.succeededFuture(true));
         table.start();
         services.start();
@@ -74,7 +73,7 @@ final class CrowdAgent {
     }
 
     /** No probe ever ends, so the lists are those of the store. */
-    private static Probes probes(EventLoopExecutor loop) {
+    private static Probes probes(EventLoop loop) {
         return new Probes(loop, HostLookup.system(loop.vertx())) {
             @Override
             public Probe of(CheckDefinition check) {

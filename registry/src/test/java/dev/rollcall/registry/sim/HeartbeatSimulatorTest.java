@@ -44,8 +44,8 @@ class HeartbeatSimulatorTest {
 
     private HeartbeatInstances at(int agent) {
         return agents.computeIfAbsent(site.nodes.get(agent), node -> {
-            KeyValue store = node.link.keyValue(VERTX);
-            return new HeartbeatInstances(node.loop, store, store, node.table, node::probes);
+            KeyValue store = node.link.keyValue();
+            return new HeartbeatInstances(node.process, store, store, node.table, node::probes);
         });
     }
 
@@ -201,9 +201,9 @@ class HeartbeatSimulatorTest {
     void overrideOutlastsRegistrationsAndEndsAtAHeartbeat() {
         start("a", "b");
         SimulatedSite.Node node = site.nodes.get(1);
-        Instant now = Instant.ofEpochMilli(node.loop.currentTimeMillis());
+        Instant now = Instant.ofEpochMilli(node.process.currentTimeMillis());
         var drain = InstanceOverride.drain(new InstanceOverride.Origin("", "", "", now, now.plusSeconds(20)));
-        KeyValue store = node.link.keyValue(VERTX);
+        KeyValue store = node.link.keyValue();
         ended(at(1).override(
                         "web",
                         "a",

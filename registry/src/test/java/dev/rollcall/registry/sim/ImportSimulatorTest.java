@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.imports.AbandonedImports;
 import dev.rollcall.registry.imports.Importer;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -56,25 +55,24 @@ class ImportSimulatorTest {
     }
 
     private class Node {
-        final SimulatedProcess process = new SimulatedProcess(events, random.split(), () -> {});
+        final SimulatedProcess process = new SimulatedProcess(VERTX, events, random.split(), () -> {});
         final StoreLink link = new StoreLink(events, random.split(), store, process, put -> {});
-        final EventLoopExecutor loop = new EventLoopExecutor(VERTX, process);
     }
 
     private final class Replica extends Node implements Importer.Source {
         final Importer importer =
-                new Importer(loop, link.keyValue(loop.vertx()), new Importer.Options("k8s", "replica", EXPIRY), this);
+                new Importer(process, link.keyValue(), new Importer.Options("k8s", "replica", EXPIRY), this);
         final Map<String, String> problems = new HashMap<>();
         String identity = "first";
         boolean current;
 
         Replica() {
             replicas.add(this);
-            loop.run(importer::start);
+            process.run(importer::start);
         }
 
         Replica connect() {
-            loop.run(() -> {
+            process.run(() -> {
                 current = true;
                 importer.listed();
             });
@@ -129,7 +127,7 @@ class ImportSimulatorTest {
                                 .address("10.0.0.1", number)
                                 .status(status)
                                 .build());
-        replicas.forEach(replica -> replica.loop.run(() -> replica.importer.changed(service)));
+        replicas.forEach(replica -> replica.process.run(() -> replica.importer.changed(service)));
         return key;
     }
 
@@ -154,7 +152,7 @@ class ImportSimulatorTest {
 
     private AbandonedImports begin(int instances) {
         Node voter = new Node();
-        AbandonedImports abandoned = new AbandonedImports(voter.loop, voter.link.keyValue(voter.loop.vertx()));
+        AbandonedImports abandoned = new AbandonedImports(voter.process, voter.link.keyValue());
         abandoned.start();
         IntStream.rangeClosed(1, instances).forEach(number -> set("orders", number, Status.PASSING));
         new Replica().connect();

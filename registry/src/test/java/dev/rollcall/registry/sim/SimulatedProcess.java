@@ -1,21 +1,22 @@
 package dev.rollcall.registry.sim;
 
-import dev.rollcall.registry.loop.Scheduler;
+import dev.rollcall.common.store.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
-import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
 /** The event loop of one run of an agent, which can be paused and killed. Clocks keep running during a pause. */
-final class SimulatedProcess implements Scheduler {
+final class SimulatedProcess implements EventLoop {
     private static final long FIRST_DAY_MS = 1_800_000_000_000L;
 
+    private final Vertx vertx;
     private final Events events;
     private final SplittableRandom random;
     private final Runnable afterTask;
@@ -26,7 +27,8 @@ final class SimulatedProcess implements Scheduler {
     private boolean paused;
     private boolean killed;
 
-    SimulatedProcess(Events events, SplittableRandom random, Runnable afterTask) {
+    SimulatedProcess(Vertx vertx, Events events, SplittableRandom random, Runnable afterTask) {
+        this.vertx = vertx;
         this.events = events;
         this.random = random;
         this.afterTask = afterTask;
@@ -84,7 +86,7 @@ final class SimulatedProcess implements Scheduler {
     public long after(long delayMs, Runnable task) {
         long id = ++lastTimer;
         timers.add(id);
-        deliver(delayMs, () -> {
+        deliver(Math.max(1, delayMs), () -> {
             // As on Vert.x, a timer that has fired cannot be cancelled while its task waits for the loop.
             if (timers.remove(id)) {
                 run(task);
@@ -114,8 +116,13 @@ final class SimulatedProcess implements Scheduler {
     }
 
     @Override
-    public Executor caller() {
-        return this::run;
+    public EventLoop callersLoop() {
+        return this;
+    }
+
+    @Override
+    public Vertx vertx() {
+        return vertx;
     }
 
     @Override

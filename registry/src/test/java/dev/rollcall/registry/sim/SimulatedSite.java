@@ -1,9 +1,9 @@
 package dev.rollcall.registry.sim;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Failover;
@@ -91,10 +91,9 @@ final class SimulatedSite {
 
     final class Node {
         final String id = name + started++;
-        final SimulatedProcess process = new SimulatedProcess(events, random.split(), () -> {});
+        final SimulatedProcess process = new SimulatedProcess(vertx, events, random.split(), () -> {});
         final StoreLink link = new StoreLink(events, random.split(), store, process, put -> {});
-        final EventLoopExecutor loop = new EventLoopExecutor(vertx, process);
-        final EndpointTable table = newTable(link.keyValue(loop.vertx()));
+        final EndpointTable table = newTable(link.keyValue());
         final Map<StoreLink, String> connections = new LinkedHashMap<>();
         final SiteImporters importers;
         final boolean voter;
@@ -108,18 +107,18 @@ final class SimulatedSite {
             OnDemand scope = new OnDemand(() -> !voter, true, Set.of(), null);
             table.onDemand(scope).sites().configure(name, siteBytes, scope);
             importers = new SiteImporters(
-                    loop,
-                    link.keyValue(loop.vertx()),
+                    process,
+                    link.keyValue(),
                     table,
                     new SiteImporters.Options(id, () -> voter, this::connect, this::newTable, bytesPerHour));
             table.start();
         }
 
         private EndpointTable newTable(KeyValue of) {
-            return EndpointTable.of(protection, loop, of, this::probes);
+            return EndpointTable.of(protection, process, of, this::probes);
         }
 
-        Probes probes(EventLoopExecutor on) {
+        Probes probes(EventLoop on) {
             return new Probes(on, HostLookup.system(vertx)) {
                 @Override
                 public Probe of(CheckDefinition check) {
@@ -146,9 +145,7 @@ final class SimulatedSite {
             wan.setListTime(listMs);
             wan.setCut(withoutRoute || cut.contains(site));
             return Future.succeededFuture(new SiteImporters.Connection(
-                    wan.keyValue(loop.vertx()),
-                    one -> !one.address().startsWith("127."),
-                    () -> connections.remove(wan)));
+                    wan.keyValue(), one -> !one.address().startsWith("127."), () -> connections.remove(wan)));
         }
 
         void applyCuts() {
@@ -230,7 +227,7 @@ final class SimulatedSite {
                 new SiteLink(List.of(site), List.of(services), EXPIRY, Map.of(), forced).encode());
         store.keys.put(
                 SiteDirectory.LINKS + site,
-                LinkState.connecting(sidecar().loop.currentTimeMillis())
+                LinkState.connecting(sidecar().process.currentTimeMillis())
                         .encode()
                         .encode());
     }

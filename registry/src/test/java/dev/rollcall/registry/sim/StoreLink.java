@@ -3,7 +3,6 @@ package dev.rollcall.registry.sim;
 import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.common.store.CatchUp;
 import dev.rollcall.common.store.Pacing;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Grant;
 import dev.rollcall.registry.port.KeyValue.Put;
@@ -12,7 +11,6 @@ import dev.rollcall.registry.port.KeyValue.WatchHandler;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -61,8 +59,8 @@ final class StoreLink {
         this.onPut = onPut;
     }
 
-    KeyValue keyValue(Vertx vertx) {
-        Pacing pacing = new CatchUp(new EventLoopExecutor(vertx, process), new Queue());
+    KeyValue keyValue() {
+        Pacing pacing = new CatchUp(process, new Queue());
         return proxy(KeyValue.class, (link, method, arguments) -> {
             if (method.getName().equals("pacing")) {
                 return pacing;

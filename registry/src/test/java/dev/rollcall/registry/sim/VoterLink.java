@@ -2,7 +2,6 @@ package dev.rollcall.registry.sim;
 
 import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.common.store.CatchUp;
-import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.Pacing;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -57,18 +56,12 @@ final class VoterLink implements CatchUp.Store {
         }
     }
 
-    VoterLink(
-            Events events,
-            SplittableRandom random,
-            CrowdStore store,
-            SimulatedProcess process,
-            EventLoop loop,
-            boolean member) {
+    VoterLink(Events events, SplittableRandom random, CrowdStore store, SimulatedProcess process, boolean member) {
         this.events = events;
         this.random = random;
         this.store = store;
         this.process = process;
-        this.pacing = member ? Pacing.NONE : new CatchUp(loop, this);
+        this.pacing = member ? Pacing.NONE : new CatchUp(process, this);
     }
 
     /** Runs an action as soon as the agent has next sent a request for admission to a voter. */

@@ -1,13 +1,14 @@
 package dev.rollcall.agent.consul;
 
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.consul.RefusedOperation.Kind;
 import dev.rollcall.agent.discovery.catalog.Catalog;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.LeaseKeeper;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Subscription;
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -66,7 +66,7 @@ public final class AgentSessions {
     private static final int MAX_NAMED = 5;
 
     private final Vertx vertx;
-    private final ContextLoop loop;
+    private final EventLoop loop;
     private final SessionUsers users;
     private final Lookup lookup;
     private final Catalog catalog;
@@ -86,7 +86,7 @@ public final class AgentSessions {
     public AgentSessions(
             Vertx vertx, List<EtcdClient> own, Lookup lookup, Catalog catalog, NodeChecks nodes, String node) {
         this.vertx = vertx;
-        this.loop = new ContextLoop(vertx.getOrCreateContext());
+        this.loop = new VertxEventLoop(vertx);
         this.users = new SessionUsers(vertx, own);
         this.lookup = lookup;
         this.catalog = catalog;
@@ -328,10 +328,9 @@ public final class AgentSessions {
 
         synchronized void start() {
             if (isRenewed(session) && !closed) {
-                Supplier<CompletionStage<Long>> renewal = () -> SessionUsers.asAny(clients, this::renew)
+                Supplier<Future<Long>> renewal = () -> SessionUsers.asAny(clients, this::renew)
                         .onFailure(this::warnIfDenied)
-                        .map(alive -> alive ? Sessions.AGENT_TTL_SECONDS : 0L)
-                        .toCompletionStage();
+                        .map(alive -> alive ? Sessions.AGENT_TTL_SECONDS : 0L);
                 keeper = new LeaseKeeper(loop, Sessions.AGENT_TTL_SECONDS, renewal, () -> remove(session.id()));
                 loop.run(keeper::renewNow);
             }

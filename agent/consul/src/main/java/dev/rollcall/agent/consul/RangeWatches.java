@@ -1,11 +1,12 @@
 package dev.rollcall.agent.consul;
 
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.EtcdSource;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
@@ -101,7 +102,7 @@ public final class RangeWatches {
         RangeWatch(Watched watched, EtcdClient client, long afterRevision) {
             this.watched = watched;
             this.afterRevision = afterRevision;
-            ContextLoop tasks = new ContextLoop(loop);
+            EventLoop tasks = new VertxEventLoop(loop);
             for (KeyRange range : watched.keys()) {
                 mirrors.add(KeyMirror.ofChanges(tasks, new EtcdSource(client, range), new Changes(), afterRevision));
             }

@@ -193,7 +193,7 @@ public final class EtcdKeyValue implements KeyValue {
         return new Watch() {
             @Override
             public Future<Void> opened() {
-                return Future.fromCompletionStage(watch.opened());
+                return watch.opened();
             }
 
             @Override

@@ -63,7 +63,7 @@ public record VoterQueue(EtcdClient client, BooleanSupplier holdsStore, Supplier
             if (!left) {
                 KeySource.Watch asked = client.askForAdmission(this);
                 request = asked;
-                var unused = asked.opened().thenRun(answers::queued);
+                asked.opened().onSuccess(none -> answers.queued());
             }
         }
 

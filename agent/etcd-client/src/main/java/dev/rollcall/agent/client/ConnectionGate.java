@@ -1,6 +1,6 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.base.store.ContextLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpConnection;
@@ -27,7 +27,7 @@ final class ConnectionGate {
             checked = connection;
             result = check.get();
         }
-        return ContextLoop.completeOn(caller, result)
+        return VertxEventLoop.completeOn(caller, result)
                 .recover(cause -> Future.failedFuture(new UnsentException(String.valueOf(cause.getMessage()))));
     }
 }

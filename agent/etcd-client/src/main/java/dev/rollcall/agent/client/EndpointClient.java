@@ -1,6 +1,5 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
@@ -8,6 +7,7 @@ import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.common.store.RunningTimeTimer;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -243,7 +243,7 @@ public final class EndpointClient implements Backend {
         }
         Promise<T> outcome = Promise.promise();
         RunningTimeTimer timer = RunningTimeTimer.start(
-                new ContextLoop(vertx.getOrCreateContext()),
+                new VertxEventLoop(vertx),
                 options.connectTimeoutMs(),
                 () -> outcome.tryFail(new UnsentException(connector.timeoutReason())));
         opened.onComplete(done -> {

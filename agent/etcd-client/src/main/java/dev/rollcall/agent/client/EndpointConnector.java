@@ -1,8 +1,8 @@
 package dev.rollcall.agent.client;
 
 import dev.rollcall.agent.base.net.HostResolver;
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.common.store.ConnectionRace;
+import dev.rollcall.common.store.VertxEventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -150,7 +150,7 @@ final class EndpointConnector {
 
     private Future<Connection> connect() {
         Context context = vertx.getOrCreateContext();
-        return ContextLoop.completeOn(context, sharedAttempt(context));
+        return VertxEventLoop.completeOn(context, sharedAttempt(context));
     }
 
     private synchronized Future<Connection> sharedAttempt(Context context) {
@@ -193,15 +193,13 @@ final class EndpointConnector {
         resolving = true;
         return resolver.resolveAll(endpoint.host(), endpoint.port())
                 .onComplete(done -> resolving = false)
-                .compose(addresses -> Future.fromCompletionStage(new ConnectionRace<SocketAddress, Connection>(
-                                new ContextLoop(vertx.getOrCreateContext()),
+                .compose(addresses -> new ConnectionRace<SocketAddress, Connection>(
+                                new VertxEventLoop(vertx),
                                 addresses,
-                                address -> Future.succeededFuture(address)
-                                        .compose(this::open)
-                                        .toCompletionStage(),
+                                this::open,
                                 late -> late.client().close(),
                                 SSLException.class::isInstance)
-                        .run()));
+                        .run());
     }
 
     private Future<Connection> open(SocketAddress resolved) {

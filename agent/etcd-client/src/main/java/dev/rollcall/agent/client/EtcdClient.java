@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
@@ -13,6 +12,7 @@ import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeySource;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
@@ -40,7 +40,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -175,7 +174,7 @@ public final class EtcdClient implements Backend {
      */
     public Future<Lease> lease(Duration ttl) {
         return grant(Math.max(1, ttl.toSeconds()))
-                .map(granted -> new Lease(this, new ContextLoop(context), granted.getID(), granted.getTTL()));
+                .map(granted -> new Lease(this, new VertxEventLoop(context), granted.getID(), granted.getTTL()));
     }
 
     /** Grants a lease that the caller renews. */
@@ -214,7 +213,7 @@ public final class EtcdClient implements Backend {
      * missing or repeated.
      */
     public Watch watch(String prefix, Consumer<Event> listener) {
-        Watch watch = new Watch(new ContextLoop(context), new EtcdSource(this, KeyRange.prefix(prefix)), listener);
+        Watch watch = new Watch(new VertxEventLoop(context), new EtcdSource(this, KeyRange.prefix(prefix)), listener);
         watches.add(watch);
         watch.ended().onComplete(ended -> watches.remove(watch));
         return watch;
@@ -274,8 +273,8 @@ public final class EtcdClient implements Backend {
     private KeySource.Watch handleOf(ClientWatchStream watch) {
         return new KeySource.Watch() {
             @Override
-            public CompletionStage<Void> opened() {
-                return watch.created().toCompletionStage();
+            public Future<Void> opened() {
+                return watch.created();
             }
 
             @Override
@@ -314,7 +313,7 @@ public final class EtcdClient implements Backend {
 
     /** Returns the event loop of this client. */
     public EventLoop loop() {
-        return new ContextLoop(context);
+        return new VertxEventLoop(context);
     }
 
     Vertx vertx() {
@@ -337,6 +336,6 @@ public final class EtcdClient implements Backend {
             }
             result.onComplete(outcome::complete, outcome::fail);
         });
-        return caller == null ? outcome.future() : ContextLoop.completeOn(caller, outcome.future());
+        return caller == null ? outcome.future() : VertxEventLoop.completeOn(caller, outcome.future());
     }
 }

@@ -16,21 +16,20 @@ import dev.rollcall.storage.api.WatchCreateRequest;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /** A key range of an {@link EtcdClient} as the source of a mirror. */
 public record EtcdSource(EtcdClient client, KeyRange range) implements KeySource<Event> {
     @Override
-    public CompletionStage<Long> list(Consumer<List<Event>> pages) {
+    public Future<Long> list(Consumer<List<Event>> pages) {
         Consumer<List<KeyValue>> asEvents = page -> pages.accept(page.stream()
                 .map(pair -> Event.newBuilder().setKv(pair).build())
                 .toList());
-        return new RangeScan(client, true).all(range, false, asEvents).toCompletionStage();
+        return new RangeScan(client, true).all(range, false, asEvents);
     }
 
     @Override
-    public CompletionStage<Sample> sample(Query query) {
+    public Future<Sample> sample(Query query) {
         String key = query.key();
         KeyRange read = key == null
                 ? range
@@ -45,8 +44,7 @@ public record EtcdSource(EtcdClient client, KeyRange range) implements KeySource
                         response.getHeader().getRevision(),
                         response.getCount(),
                         response.getKvsList().stream().map(EtcdSource::version).toList()))
-                .recover(cause -> Future.failedFuture(classify(cause)))
-                .toCompletionStage();
+                .recover(cause -> Future.failedFuture(classify(cause)));
     }
 
     private static Throwable classify(Throwable cause) {

@@ -17,7 +17,7 @@ public final class Lease {
         this.client = client;
         this.id = id;
         this.ttlSeconds = ttlSeconds;
-        this.keeper = new LeaseKeeper(loop, ttlSeconds, () -> client.renew(id).toCompletionStage(), expired::complete);
+        this.keeper = new LeaseKeeper(loop, ttlSeconds, () -> client.renew(id), expired::complete);
         loop.run(keeper::start);
     }
 

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.client;
 
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.RunningTimeTimer;
+import dev.rollcall.common.store.VertxEventLoop;
 
 /**
  * Runs an action when an endpoint has sent nothing at all for a time. A pause of this process does not count, because it could not
@@ -18,7 +18,7 @@ final class SilenceTimer {
 
     SilenceTimer(EndpointClient client, long silenceMs, Runnable action) {
         this.client = client;
-        this.loop = new ContextLoop(client.vertx.getOrCreateContext());
+        this.loop = new VertxEventLoop(client.vertx);
         this.silenceMs = silenceMs;
         this.action = action;
         synchronized (this) {

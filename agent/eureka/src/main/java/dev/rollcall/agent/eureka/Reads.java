@@ -3,13 +3,13 @@ package dev.rollcall.agent.eureka;
 import dev.rollcall.agent.api.http.ListResponses;
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
 import dev.rollcall.agent.discovery.catalog.Selection;
 import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.table.Lookup;
@@ -221,7 +221,7 @@ final class Reads {
     private Future<Void> send(RoutingContext context, SharedListing shared) {
         String accepted = Objects.toString(context.request().getHeader(HttpHeaders.ACCEPT_ENCODING), "");
         boolean gzip = accepted.contains("gzip") && !accepted.matches(".*gzip *; *q=0(\\.0*)? *(,.*)?");
-        return ContextLoop.completeOn(context.vertx().getOrCreateContext(), shared.body(encodingOf(context), gzip))
+        return VertxEventLoop.completeOn(context.vertx().getOrCreateContext(), shared.body(encodingOf(context), gzip))
                 .compose(parts -> {
                     if (parts.isEmpty()) {
                         return send(context, shared.listing);

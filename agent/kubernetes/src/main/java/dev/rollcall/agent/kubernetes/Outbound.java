@@ -2,11 +2,11 @@ package dev.rollcall.agent.kubernetes;
 
 import dev.rollcall.agent.base.net.HostResolver;
 import dev.rollcall.agent.base.net.ResolvedHosts;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.history.EarlierLosses;
 import dev.rollcall.registry.history.HistoryReader;
 import dev.rollcall.registry.imports.ReconcileQueue;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.port.KeyValue;
@@ -39,7 +39,7 @@ final class Outbound {
     private static final Logger LOG = LoggerFactory.getLogger(Outbound.class);
     private static final long REFRESH_MS = 10_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KubernetesClient client;
     private final EndpointTable table;
     private final HistoryReader history;
@@ -51,7 +51,7 @@ final class Outbound {
     private final Map<String, Followed> services = new HashMap<>();
 
     Outbound(
-            EventLoopExecutor loop,
+            EventLoop loop,
             KubernetesClient client,
             KeyValue store,
             SyncOptions options,

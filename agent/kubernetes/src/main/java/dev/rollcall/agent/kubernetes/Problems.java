@@ -1,7 +1,7 @@
 package dev.rollcall.agent.kubernetes;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.text.PlainText;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.EventBuilder;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
@@ -28,7 +28,7 @@ final class Problems {
     private static final int MAX_AT_ONCE = 10;
     private static final int MAX_CHARACTERS = 1_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KubernetesClient client;
     private final Map<String, Watched> services;
     private final Map<Key, String> open = new HashMap<>();
@@ -46,7 +46,7 @@ final class Problems {
     private record Key(String service, Kind kind) {}
 
     /** @param services the current ones, by key */
-    Problems(EventLoopExecutor loop, KubernetesClient client, Map<String, Watched> services) {
+    Problems(EventLoop loop, KubernetesClient client, Map<String, Watched> services) {
         this.loop = loop;
         this.client = client;
         this.services = services;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.kubernetes;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.imports.Importer;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.port.KeyValue;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -22,7 +22,7 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
     private static final long REPORT_MS = 1_000;
     private static final String UNREADABLE = "may be outdated, because the sync may not read its namespace";
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Map<String, Watched> services = new HashMap<>();
     private final Map<String, Claims> claims = new HashMap<>();
     private final String cluster;
@@ -33,7 +33,7 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
     private String identity = "";
 
     /** Starts to follow the store. */
-    Sync(EventLoopExecutor loop, KubernetesClient client, KeyValue store, SyncOptions options) {
+    Sync(EventLoop loop, KubernetesClient client, KeyValue store, SyncOptions options) {
         this.loop = loop;
         this.cluster = options.cluster();
         String replica = Objects.requireNonNullElse(System.getenv("HOSTNAME"), "sync");

@@ -4,8 +4,9 @@ import dev.rollcall.agent.base.net.HostResolver;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.net.Authority;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -43,7 +44,7 @@ final class SyncProcess {
                 .setFileSystemOptions(
                         new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
         Backend backend = backends.apply(vertx);
-        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        EventLoop loop = new VertxEventLoop(vertx);
         Sync sync = loop.call(() -> Future.succeededFuture(
                         new Sync(loop, client, new EtcdKeyValue(new EtcdClient(vertx, backend)), options)))
                 .await();

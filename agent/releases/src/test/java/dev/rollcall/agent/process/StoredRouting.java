@@ -6,9 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.imports.Importer;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -158,7 +159,7 @@ final class StoredRouting {
     static void assertImportKeepsItsOwner(AgentProcess voter) {
         Vertx vertx = Vertx.vertx();
         try {
-            EventLoopExecutor loop = new EventLoopExecutor(vertx);
+            EventLoop loop = new VertxEventLoop(vertx);
             Importer importer = new Importer(
                     loop,
                     new EtcdKeyValue(EtcdClient.connect(vertx, "127.0.0.1:" + voter.clientPort())),

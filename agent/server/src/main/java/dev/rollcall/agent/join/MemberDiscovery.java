@@ -1,12 +1,12 @@
 package dev.rollcall.agent.join;
 
 import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.storage.api.Member;
 import io.vertx.core.Future;
@@ -56,7 +56,9 @@ public final class MemberDiscovery {
     /** Returns the member list of the last or the running refresh, or reads it if that has failed. */
     public Future<List<Member>> members() {
         Future<List<Member>> known = last;
-        return known.failed() ? MemberQuery.send(backend) : ContextLoop.completeOn(vertx.getOrCreateContext(), known);
+        return known.failed()
+                ? MemberQuery.send(backend)
+                : VertxEventLoop.completeOn(vertx.getOrCreateContext(), known);
     }
 
     /** Returns the number of agents that the members report. */

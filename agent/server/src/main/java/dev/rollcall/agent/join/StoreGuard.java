@@ -1,10 +1,10 @@
 package dev.rollcall.agent.join;
 
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.Admission;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Member;
@@ -148,7 +148,7 @@ public final class StoreGuard implements Admission {
         List<Future<StoreView>> queries = upstream.endpoints().stream()
                 .map(endpoint -> endpoint.equals(known.endpoint()) ? Future.succeededFuture(known) : query(endpoint))
                 .toList();
-        return ContextLoop.completeOn(context, Future.join(queries).otherwiseEmpty())
+        return VertxEventLoop.completeOn(context, Future.join(queries).otherwiseEmpty())
                 .map(all ->
                         choose(Stream.concat(Stream.of(known), queries.stream().map(Future::result))
                                 .filter(Objects::nonNull)
@@ -206,6 +206,6 @@ public final class StoreGuard implements Admission {
 
     /** Completes on the loop of this guard, also if a login that another loop has started completes the calls. */
     private Future<StoreView> query(Endpoint endpoint, Backend backend) {
-        return ContextLoop.completeOn(context, StoreView.query(endpoint, asAgent.apply(backend)));
+        return VertxEventLoop.completeOn(context, StoreView.query(endpoint, asAgent.apply(backend)));
     }
 }

@@ -8,12 +8,12 @@ import dev.rollcall.agent.api.http.body.BodyReader;
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.consul.http.common.CommonParameters;
 import dev.rollcall.agent.consul.http.common.ConsulResponse;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.agent.http.discovery.ApiRoutes;
+import dev.rollcall.common.store.VertxEventLoop;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
@@ -46,7 +46,7 @@ public record ReloadRoutes(Reloader reloader, Gate gate) {
     private void reload(RoutingContext context) {
         Permit.of(ApiRequest.of(context))
                 .requireAgent()
-                .compose(owner -> ContextLoop.completeOn(context.vertx().getOrCreateContext(), reloader.reload()))
+                .compose(owner -> VertxEventLoop.completeOn(context.vertx().getOrCreateContext(), reloader.reload()))
                 .onSuccess(result -> ConsulResponse.json(
                         context,
                         new JsonObject()

@@ -1,8 +1,8 @@
 package dev.rollcall.common.store;
 
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -17,10 +17,10 @@ public final class ConnectionRace<A, C> {
 
     private final EventLoop loop;
     private final List<A> addresses;
-    private final Function<A, CompletionStage<C>> connect;
+    private final Function<A, Future<C>> connect;
     private final Consumer<C> close;
     private final Predicate<Throwable> isTls;
-    private final CompletableFuture<C> winner = new CompletableFuture<>();
+    private final Promise<C> winner = Promise.promise();
     private @Nullable Throwable failure;
     private int started;
     private int failed;
@@ -28,13 +28,13 @@ public final class ConnectionRace<A, C> {
 
     /**
      * @param addresses at least one, in the order of preference
-     * @param connect connects to one address, with a timeout; must not throw
+     * @param connect connects to one address, with a timeout
      * @param close closes a connection that was established too late
      */
     public ConnectionRace(
             EventLoop loop,
             List<A> addresses,
-            Function<A, CompletionStage<C>> connect,
+            Function<A, Future<C>> connect,
             Consumer<C> close,
             Predicate<Throwable> isTls) {
         this.loop = loop;
@@ -45,24 +45,25 @@ public final class ConnectionRace<A, C> {
     }
 
     /** Returns the connection. Fails when all attempts have, with the error of a TLS handshake or of the first address. */
-    public CompletionStage<C> run() {
+    public Future<C> run() {
         attemptNext();
-        return winner;
+        return winner.future();
     }
 
     private void attemptNext() {
         loop.cancel(timer);
-        if (started == addresses.size() || winner.isDone()) {
+        if (started == addresses.size() || winner.future().isComplete()) {
             return;
         }
         int index = started++;
         if (started < addresses.size()) {
             timer = loop.after(ATTEMPT_DELAY_MS, this::attemptNext);
         }
-        var unused = connect.apply(addresses.get(index)).whenComplete((connection, cause) -> {
+        // Clients throw on some invalid addresses; compose turns the exception into a failed attempt.
+        Future.succeededFuture(addresses.get(index)).compose(connect).onComplete((connection, cause) -> {
             if (cause != null) {
                 attemptFailed(index, cause);
-            } else if (!winner.complete(connection)) {
+            } else if (!winner.tryComplete(connection)) {
                 close.accept(connection);
             }
         });
@@ -74,7 +75,7 @@ public final class ConnectionRace<A, C> {
         }
         failed++;
         if (failed == addresses.size()) {
-            winner.completeExceptionally(failure);
+            winner.fail(failure);
         } else {
             attemptNext();
         }

@@ -1,42 +1,86 @@
 package dev.rollcall.common.store;
 
-import java.util.concurrent.CompletionStage;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/** A thread with its clock, timers and randomness. This package uses no others, so that a simulation can replace them. */
+/**
+ * One thread with its clocks, timers and randomness. State that only its tasks access needs no lock. The registry takes time and
+ * randomness from nowhere else, so that a simulation can run it from a seed. Thread-safe.
+ */
 public interface EventLoop {
     /** A timer that is later than this shows a pause of the process. */
     long PAUSE_MS = 500;
 
-    /** Runs a task on the loop, after all tasks submitted before. Thread-safe. */
+    /** The time that one call of the store may take. */
+    long CALL_TIMEOUT_MS = 5_000;
+
+    /** Runs a task on the loop, after all tasks submitted before. */
     void run(Runnable task);
 
-    /** Runs a task on the loop after a delay. Returns the id of the timer. */
+    /** Runs a task on the loop after a delay of at least 1 ms. Returns the id of the timer. */
     long after(long delayMs, Runnable task);
 
     /** Cancels a timer. Its task may still run if it is already due. */
     void cancel(long timerId);
 
-    /** Returns the monotonic time. Thread-safe. */
+    /** Runs a task that may block on a worker. The future may complete on any thread. */
+    <T> Future<T> blocking(Callable<T> task);
+
+    /** Returns the loop of the calling thread, with the same clocks. */
+    EventLoop callersLoop();
+
+    /** Returns the monotonic time. */
     long nanoTime();
 
+    /** Returns the wall-clock time in milliseconds since 1970. */
+    long currentTimeMillis();
+
+    /** Returns the source of jitter. */
     RandomGenerator random();
 
+    /** Returns the Vert.x instance that opens connections and starts processes. */
+    Vertx vertx();
+
+    /** Returns the monotonic time in milliseconds. */
+    default long monotonicMs() {
+        return nanoTime() / 1_000_000;
+    }
+
+    /** Runs a task on the loop, and completes the future on the caller's loop. An exception from the task fails the future. */
+    default <T> Future<T> call(Supplier<Future<T>> task) {
+        Promise<T> promise = Promise.promise();
+        EventLoop caller = callersLoop();
+        run(() -> callSafely(task).onComplete(result -> caller.run(() -> promise.handle(result))));
+        return promise.future();
+    }
+
+    private static <T> Future<T> callSafely(Supplier<Future<T>> task) {
+        try {
+            return task.get();
+        } catch (RuntimeException refused) {
+            return Future.failedFuture(refused);
+        }
+    }
+
+    /** Like {@link #withTimeout}, with {@link #CALL_TIMEOUT_MS}. */
+    default <T> Future<T> timed(Future<T> call) {
+        return withTimeout(CALL_TIMEOUT_MS, call);
+    }
+
     /**
-     * Passes the result of a call to exactly one of the consumers, on the loop. A timeout is a failure. If this process was paused when
-     * the time ended, a response that has arrived meanwhile still counts.
+     * Returns a future that completes on this loop with the result of a call, or fails with a {@link TimeoutException}. The call is
+     * not cancelled, so its outcome is unknown after a timeout. If this process was paused when the time ended, a response that has
+     * arrived meanwhile still counts.
      */
-    default <T> void await(CompletionStage<T> call, long timeoutMs, Consumer<T> result, Consumer<Throwable> failure) {
-        AtomicBoolean done = new AtomicBoolean();
-        Runnable expire = () -> {
-            if (!done.getAndSet(true)) {
-                failure.accept(new TimeoutException("no response within " + timeoutMs + " ms"));
-            }
-        };
+    default <T> Future<T> withTimeout(long timeoutMs, Future<T> call) {
+        Promise<T> outcome = Promise.promise();
+        Runnable expire = () -> outcome.tryFail(new TimeoutException("no response within " + timeoutMs + " ms"));
         long beganNanos = nanoTime();
         long timer = after(timeoutMs, () -> {
             if (TimeUnit.NANOSECONDS.toMillis(nanoTime() - beganNanos) - timeoutMs > PAUSE_MS) {
@@ -45,16 +89,12 @@ public interface EventLoop {
                 expire.run();
             }
         });
-        var unused = call.whenComplete((value, cause) -> run(() -> {
+        call.onComplete(result -> run(() -> {
             cancel(timer);
-            if (done.getAndSet(true)) {
-                return;
-            }
-            if (cause == null) {
-                result.accept(value);
-            } else {
-                failure.accept(cause);
+            if (!outcome.future().isComplete()) {
+                outcome.handle(result);
             }
         }));
+        return outcome.future();
     }
 }

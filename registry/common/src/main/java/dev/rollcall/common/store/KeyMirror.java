@@ -3,11 +3,11 @@ package dev.rollcall.common.store;
 import dev.rollcall.common.store.Fingerprint.Expectation;
 import dev.rollcall.common.store.KeySource.Sample;
 import dev.rollcall.net.Backoff;
+import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
@@ -326,12 +326,12 @@ public final class KeyMirror<C> {
         Fingerprint listed = new Fingerprint(mode == Mode.PART ? COMPARED_KEYS_OF_PART : COMPARED_KEYS, 1);
         // A list has no time limit, but each page has.
         schedule(callTimeoutMs(), this::listTimedOut);
-        CompletionStage<Long> complete = source.list(page -> inAttempt(listing, () -> {
+        Future<Long> complete = source.list(page -> inAttempt(listing, () -> {
             schedule(callTimeoutMs(), this::listTimedOut);
             page.forEach(pair -> listed.listed(source.version(pair)));
             load.add(page);
         }));
-        var unused = complete.whenComplete((at, cause) -> inAttempt(listing, () -> {
+        complete.onComplete((at, cause) -> inAttempt(listing, () -> {
             if (cause != null) {
                 retry(cause);
                 return;
@@ -621,13 +621,12 @@ public final class KeyMirror<C> {
         endWatch(KeySource.Watch::close);
     }
 
-    private <T> void await(CompletionStage<T> call, Consumer<T> next) {
+    private <T> void await(Future<T> call, Consumer<T> next) {
         long asking = attempt;
-        loop.await(
-                call,
-                callTimeoutMs(),
-                result -> ifCurrent(asking, () -> next.accept(result)),
-                cause -> ifCurrent(asking, () -> callFailed(cause)));
+        loop.withTimeout(callTimeoutMs(), call)
+                .onComplete(
+                        result -> ifCurrent(asking, () -> next.accept(result)),
+                        cause -> ifCurrent(asking, () -> callFailed(cause)));
     }
 
     private void callFailed(Throwable cause) {

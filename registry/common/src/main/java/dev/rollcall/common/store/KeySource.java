@@ -1,7 +1,7 @@
 package dev.rollcall.common.store;
 
+import io.vertx.core.Future;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +56,7 @@ public interface KeySource<C> {
     /** A watch, which does not reconnect. */
     interface Watch {
         /** Completes when the store has accepted the watch. */
-        CompletionStage<Void> opened();
+        Future<Void> opened();
 
         void close();
 
@@ -65,9 +65,9 @@ public interface KeySource<C> {
     }
 
     /** Reads all keys in pages, and returns the revision at which they were read. */
-    CompletionStage<Long> list(Consumer<List<C>> pages);
+    Future<Long> list(Consumer<List<C>> pages);
 
-    CompletionStage<Sample> sample(Query query);
+    Future<Sample> sample(Query query);
 
     /** @param fromRevision first revision; 0 for changes from now on, which begin with an empty list of changes */
     Watch watch(long fromRevision, Handler<C> handler);

@@ -1,6 +1,6 @@
 package dev.rollcall.common.store;
 
-import java.util.concurrent.CompletionStage;
+import io.vertx.core.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -9,12 +9,11 @@ import java.util.function.Supplier;
  * lease. Confined to its loop, except for {@link #close}.
  */
 public final class LeaseKeeper {
-    private static final long CALL_TIMEOUT_MS = 5_000;
     /** A busy member responds to renewals at this interval. Those that return in step with it wake it only once. */
     private static final long STEP_MS = 50;
 
     private final EventLoop loop;
-    private final Supplier<CompletionStage<Long>> renewal;
+    private final Supplier<Future<Long>> renewal;
     private final Runnable onLost;
     private final long intervalMs;
     private long deadlineNanos;
@@ -28,7 +27,7 @@ public final class LeaseKeeper {
      * @param renewal renews the lease and returns its TTL in seconds, 0 if it no longer exists
      * @param onLost runs on the loop when the lease no longer exists
      */
-    public LeaseKeeper(EventLoop loop, long ttlSeconds, Supplier<CompletionStage<Long>> renewal, Runnable onLost) {
+    public LeaseKeeper(EventLoop loop, long ttlSeconds, Supplier<Future<Long>> renewal, Runnable onLost) {
         this.loop = loop;
         this.renewal = renewal;
         this.onLost = onLost;
@@ -47,19 +46,18 @@ public final class LeaseKeeper {
             return;
         }
         long askedNanos = loop.nanoTime();
-        loop.await(
-                renewal.get(),
-                Math.min(CALL_TIMEOUT_MS, intervalMs),
-                ttlSeconds -> {
-                    if (ttlSeconds > 0) {
-                        deadlineNanos = askedNanos + TimeUnit.SECONDS.toNanos(ttlSeconds);
-                        schedule(intervalMs);
-                    } else if (!closed) {
-                        closed = true;
-                        onLost.run();
-                    }
-                },
-                cause -> schedule(intervalMs / 4));
+        loop.withTimeout(Math.min(EventLoop.CALL_TIMEOUT_MS, intervalMs), renewal.get())
+                .onComplete(
+                        ttlSeconds -> {
+                            if (ttlSeconds > 0) {
+                                deadlineNanos = askedNanos + TimeUnit.SECONDS.toNanos(ttlSeconds);
+                                schedule(intervalMs);
+                            } else if (!closed) {
+                                closed = true;
+                                onLost.run();
+                            }
+                        },
+                        cause -> schedule(intervalMs / 4));
     }
 
     /** Returns the time until the lease expires without another renewal. */

@@ -1,6 +1,7 @@
 package dev.rollcall.common.store;
 
 import dev.rollcall.common.crowd.Crowd;
+import io.vertx.core.Future;
 import java.util.function.Consumer;
 
 /**
@@ -63,6 +64,11 @@ public interface Pacing {
     /** Returns the time limit of a call whose work would have to be repeated, in place of the usual one. */
     default long timeoutMs(long usualMs) {
         return usualMs;
+    }
+
+    /** Like {@link EventLoop#timed}, for a call that would have to be repeated after a timeout. */
+    default <T> Future<T> timed(EventLoop loop, Future<T> call) {
+        return loop.withTimeout(timeoutMs(EventLoop.CALL_TIMEOUT_MS), call);
     }
 
     default Crowd crowd() {

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.check;
 
 import dev.rollcall.common.store.ConnectionRace;
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.port.HostLookup;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class CheckConnections {
     private static final int MAX_ADDRESSES = 8;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final HostLookup hosts;
     private final Clients verifying;
     /**
@@ -58,7 +58,7 @@ final class CheckConnections {
         }
     }
 
-    CheckConnections(EventLoopExecutor loop, HostLookup hosts) {
+    CheckConnections(EventLoop loop, HostLookup hosts) {
         this.loop = loop;
         this.hosts = hosts;
         this.verifying = Clients.create(loop.vertx());
@@ -203,14 +203,9 @@ final class CheckConnections {
             long timeoutMs,
             Function<C, Future<T>> exchange) {
         Promise<Void> finished = Promise.promise();
-        // The clients throw on some invalid targets; compose turns the exception into a failed future.
         var race = new ConnectionRace<>(
-                loop,
-                target.addresses(),
-                address -> Future.succeededFuture(address).compose(connect).toCompletionStage(),
-                close,
-                failure -> ProbeFailures.tlsReason(failure) != null);
-        Future<T> result = Future.fromCompletionStage(race.run()).compose(connection -> {
+                loop, target.addresses(), connect, close, failure -> ProbeFailures.tlsReason(failure) != null);
+        Future<T> result = race.run().compose(connection -> {
             // Set first, because a connection opened after the timeout is closed immediately.
             finished.future().onComplete(ignored -> close.accept(connection));
             return exchange.apply(connection);

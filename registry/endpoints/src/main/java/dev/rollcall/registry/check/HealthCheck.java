@@ -1,8 +1,8 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
@@ -35,7 +35,7 @@ final class HealthCheck {
     private static final String NO_REPORT = "no report yet";
     private static final String CRASHED = "the process has ended: its connection closed and its port refuses";
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Probes probes;
     private final HealthChecks owner;
     private final Set<String> loggedReasons = new HashSet<>();

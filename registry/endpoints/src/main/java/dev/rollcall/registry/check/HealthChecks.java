@@ -1,6 +1,6 @@
 package dev.rollcall.registry.check;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
@@ -31,7 +31,7 @@ public final class HealthChecks {
     private static final List<Status> WORST_FIRST =
             List.of(Status.CRITICAL, Status.STARTING, Status.WARNING, Status.PASSING);
 
-    final EventLoopExecutor loop;
+    final EventLoop loop;
     final Probes probes;
     final Runnable onStatus;
 
@@ -43,7 +43,7 @@ public final class HealthChecks {
      * @param onStatus runs on the loop after the first conclusive result of a check and after each status change of a
      *     check, and when a check is refused or passes again
      */
-    public HealthChecks(EventLoopExecutor loop, Probes probes, Runnable onStatus) {
+    public HealthChecks(EventLoop loop, Probes probes, Runnable onStatus) {
         this.loop = loop;
         this.probes = probes;
         this.onStatus = onStatus;

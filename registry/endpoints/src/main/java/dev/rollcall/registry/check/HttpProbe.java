@@ -1,7 +1,7 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckAction;
 import io.netty.handler.codec.http.HttpResponse;
 import io.vertx.core.Future;
@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * @param tls options for https://, which a redirect can lead to
  */
 record HttpProbe(
-        EventLoopExecutor loop,
+        EventLoop loop,
         CheckConnections connections,
         CheckAction.Http check,
         CheckUrl first,

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.check;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -19,7 +19,7 @@ public final class ProbeProblems {
     /** A fault that recurs within this time is logged as one fault. */
     private static final long MERGE_MS = 5_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final LongAdder inconclusive = new LongAdder();
     /** Checks whose last probe was inconclusive, with the reason. */
     private final Map<HealthCheck, String> affected = new LinkedHashMap<>();
@@ -42,7 +42,7 @@ public final class ProbeProblems {
         }
     }
 
-    ProbeProblems(EventLoopExecutor loop) {
+    ProbeProblems(EventLoop loop) {
         this.loop = loop;
     }
 

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -13,14 +13,14 @@ import java.util.function.LongSupplier;
 final class ProbeSchedule implements ResultSource {
     private static final long MAX_FIRST_DELAY_MS = 2_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Probe probe;
     private final LongSupplier intervalMs;
     private final Consumer<CheckResult> onResult;
     private long timer = -1;
     private boolean stopped;
 
-    ProbeSchedule(EventLoopExecutor loop, Probe probe, LongSupplier intervalMs, Consumer<CheckResult> onResult) {
+    ProbeSchedule(EventLoop loop, Probe probe, LongSupplier intervalMs, Consumer<CheckResult> onResult) {
         this.loop = loop;
         this.probe = probe;
         this.intervalMs = intervalMs;

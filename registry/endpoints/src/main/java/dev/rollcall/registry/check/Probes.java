@@ -1,8 +1,8 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckConnections.Target;
 import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates the probes of an agent and owns what they share: connections and commands. */
 public class Probes {
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final CheckConnections connections;
     private final CommandRunner commands;
     private final ProbeProblems problems;
     private int runningChecks;
 
-    public Probes(EventLoopExecutor loop, HostLookup hosts) {
+    public Probes(EventLoop loop, HostLookup hosts) {
         this.loop = loop;
         this.connections = new CheckConnections(loop, hosts);
         this.commands = new CommandRunner(loop.vertx());

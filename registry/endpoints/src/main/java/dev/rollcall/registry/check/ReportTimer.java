@@ -1,7 +1,7 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -14,7 +14,7 @@ final class ReportTimer implements ResultSource {
     /** A timer that is later than this ran after a stall of the agent, which could not receive reports meanwhile. */
     private static final long MAX_LATE_MS = 1_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Duration ttl;
     private final Consumer<CheckResult> onExpired;
     /** Start of the TTL, in milliseconds since 1970. */
@@ -23,7 +23,7 @@ final class ReportTimer implements ResultSource {
     private long timer = -1;
     private boolean stopped;
 
-    ReportTimer(EventLoopExecutor loop, Duration ttl, Consumer<CheckResult> onExpired) {
+    ReportTimer(EventLoop loop, Duration ttl, Consumer<CheckResult> onExpired) {
         this.loop = loop;
         this.ttl = ttl;
         this.onExpired = onExpired;

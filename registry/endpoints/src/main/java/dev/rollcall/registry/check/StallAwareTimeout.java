@@ -1,7 +1,7 @@
 package dev.rollcall.registry.check;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.RunningTimeTimer;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.concurrent.TimeoutException;
@@ -16,7 +16,7 @@ final class StallAwareTimeout {
      * the loop has run for the timeout. A failure after a stall longer than the timeout becomes a {@link
      * LocalFailureException}, because the stall may be the cause.
      */
-    static <T> Future<T> of(EventLoopExecutor loop, long timeoutMs, Future<T> future) {
+    static <T> Future<T> of(EventLoop loop, long timeoutMs, Future<T> future) {
         Promise<T> outcome = Promise.promise();
         Runnable expire = () -> outcome.tryFail(new TimeoutException("no response within " + timeoutMs + " ms"));
         RunningTimeTimer timer = RunningTimeTimer.start(loop, timeoutMs, expire);

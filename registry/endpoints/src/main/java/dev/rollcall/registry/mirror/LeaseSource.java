@@ -4,8 +4,8 @@ import dev.rollcall.common.store.KeySource;
 import dev.rollcall.common.store.Pacing;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
+import io.vertx.core.Future;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
@@ -16,20 +16,17 @@ import java.util.function.Consumer;
 public record LeaseSource(KeyValue store, long leaseId, Consumer<KeyValue.LeaseState> states)
         implements KeySource<Change> {
     @Override
-    public CompletionStage<Long> list(Consumer<List<Change>> pages) {
-        return store.leaseState(leaseId)
-                .map(state -> {
-                    states.accept(state);
-                    return state.revision();
-                })
-                .toCompletionStage();
+    public Future<Long> list(Consumer<List<Change>> pages) {
+        return store.leaseState(leaseId).map(state -> {
+            states.accept(state);
+            return state.revision();
+        });
     }
 
     @Override
-    public CompletionStage<Sample> sample(Query query) {
+    public Future<Sample> sample(Query query) {
         return store.leaseState(leaseId)
-                .map(state -> new Sample(state.storeId(), state.revision(), Sample.UNKNOWN, List.of()))
-                .toCompletionStage();
+                .map(state -> new Sample(state.storeId(), state.revision(), Sample.UNKNOWN, List.of()));
     }
 
     @Override

@@ -13,7 +13,6 @@ import dev.rollcall.registry.port.KeyValue.TxnResult;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -30,7 +29,7 @@ public record StoreSource(KeyValue store, List<String> keys, boolean prefix) imp
     }
 
     @Override
-    public CompletionStage<Long> list(Consumer<List<Change>> pages) {
+    public Future<Long> list(Consumer<List<Change>> pages) {
         Consumer<List<Pair>> pairs = page ->
                 pages.accept(page.stream().map(pair -> new Change(pair, false)).toList());
         Future<Long> revision = prefix
@@ -39,7 +38,7 @@ public record StoreSource(KeyValue store, List<String> keys, boolean prefix) imp
                     pairs.accept(result.found());
                     return result.revision();
                 });
-        return revision.toCompletionStage();
+        return revision;
     }
 
     private Future<TxnResult> get() {
@@ -47,14 +46,13 @@ public record StoreSource(KeyValue store, List<String> keys, boolean prefix) imp
     }
 
     @Override
-    public CompletionStage<Sample> sample(Query query) {
+    public Future<Sample> sample(Query query) {
         String key = query.key();
         String from = key == null || key.isEmpty() ? keys.get(0) : key;
         String to = key == null ? MovedPrefix.endOf(from) : from + '\0';
         return store.sample(new Range(from, to, query.limit(), false, query.revision(), false), query.minModRevision())
                 .map(sample -> new Sample(sample.storeId(), sample.revision(), sample.keys(), versions(sample.pairs())))
-                .recover(this::withoutSample)
-                .toCompletionStage();
+                .recover(this::withoutSample);
     }
 
     private List<Version> versions(List<Pair> pairs) {
@@ -79,10 +77,9 @@ public record StoreSource(KeyValue store, List<String> keys, boolean prefix) imp
     static Watch asOne(List<KeyValue.Watch> watches) {
         return new Watch() {
             @Override
-            public CompletionStage<Void> opened() {
+            public Future<Void> opened() {
                 return Future.all(watches.stream().map(KeyValue.Watch::opened).toList())
-                        .<Void>mapEmpty()
-                        .toCompletionStage();
+                        .<Void>mapEmpty();
             }
 
             @Override

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.mirror;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Get;
@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Calls of a store that have a timeout, and complete on one loop. */
-public record TimedStore(EventLoopExecutor loop, KeyValue untimed) {
+public record TimedStore(EventLoop loop, KeyValue untimed) {
     /**
      * Reads the pairs of a range in pages of the size of its limit, all at the same revision. Returns that revision.
      *

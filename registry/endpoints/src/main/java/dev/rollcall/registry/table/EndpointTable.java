@@ -1,7 +1,8 @@
 package dev.rollcall.registry.table;
 
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -56,7 +57,7 @@ public final class EndpointTable implements Lookup {
 
     private static final long CONFIRM_TIMEOUT_MS = 5_000;
 
-    final EventLoopExecutor loop;
+    final EventLoop loop;
     final KeyValue store;
     final TableModel model;
     final Following.Readers readers = new Readers();
@@ -83,7 +84,7 @@ public final class EndpointTable implements Lookup {
 
     /** Creates a table that removes an instance as soon as its record is gone. */
     public EndpointTable(Vertx vertx, KeyValue store) {
-        this(new EventLoopExecutor(vertx), store, null, Prober.INTERVAL_MS);
+        this(new VertxEventLoop(vertx), store, null, Prober.INTERVAL_MS);
     }
 
     /**
@@ -93,18 +94,17 @@ public final class EndpointTable implements Lookup {
      * @param hosts resolves the host names of suspects
      */
     public static EndpointTable withProtection(Vertx vertx, KeyValue store, HostLookup hosts) {
-        return withProtection(new EventLoopExecutor(vertx), store, loop -> new Probes(loop, hosts));
+        return withProtection(new VertxEventLoop(vertx), store, loop -> new Probes(loop, hosts));
     }
 
     /** Creates a protected table with the given loop and probes, for example those of a simulation. */
-    public static EndpointTable withProtection(
-            EventLoopExecutor loop, KeyValue store, Function<EventLoopExecutor, Probes> newProbes) {
+    public static EndpointTable withProtection(EventLoop loop, KeyValue store, Function<EventLoop, Probes> newProbes) {
         return new EndpointTable(loop, store, newProbes, Prober.INTERVAL_MS);
     }
 
     /** Creates a table with the protection of an agent's configuration. */
     public static EndpointTable of(
-            Protection mode, EventLoopExecutor loop, KeyValue store, Function<EventLoopExecutor, Probes> newProbes) {
+            Protection mode, EventLoop loop, KeyValue store, Function<EventLoop, Probes> newProbes) {
         EndpointTable table =
                 new EndpointTable(loop, store, mode == Protection.OFF ? null : newProbes, Prober.INTERVAL_MS);
         if (mode == Protection.ALWAYS) {
@@ -118,10 +118,7 @@ public final class EndpointTable implements Lookup {
      * @param probeIntervalMs time between two probes of an endpoint
      */
     EndpointTable(
-            EventLoopExecutor loop,
-            KeyValue store,
-            @Nullable Function<EventLoopExecutor, Probes> newProbes,
-            long probeIntervalMs) {
+            EventLoop loop, KeyValue store, @Nullable Function<EventLoop, Probes> newProbes, long probeIntervalMs) {
         this.loop = loop;
         this.store = store;
         this.protection = new MassLossProtection(newProbes == null ? 0 : MassLossProtection.MAX_LOSSES);
@@ -342,7 +339,7 @@ public final class EndpointTable implements Lookup {
      * @param candidates selects the records that are worth decoding by their text
      */
     public InstancePages pages(Predicate<String> candidates) {
-        return new InstancePages(loop.onCallersLoop(), store, candidates, lists.reader());
+        return new InstancePages(loop.callersLoop(), store, candidates, lists.reader());
     }
 
     /** See {@link TableSnapshot#holdsAll}. Thread-safe. */
@@ -438,7 +435,7 @@ public final class EndpointTable implements Lookup {
 
     @Override
     public Subscription observe(String service, EndpointListener listener) {
-        Subscriber subscriber = new Subscriber(loop.caller(), listener);
+        Subscriber subscriber = new Subscriber(loop.callersLoop()::run, listener);
         loop.run(() -> {
             topics.add(service, subscriber);
             sites.loadCopies(Set.of(service));

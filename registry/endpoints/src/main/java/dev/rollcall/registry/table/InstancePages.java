@@ -1,6 +1,6 @@
 package dev.rollcall.registry.table;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceRules;
@@ -26,7 +26,7 @@ public final class InstancePages {
     private static final int PAGE_KEYS = 1_000;
     private static final long CALL_TIMEOUT_MS = 10_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final Predicate<String> candidates;
     private final RecordReader records;
@@ -40,7 +40,7 @@ public final class InstancePages {
     private Map<String, ServiceRules> rulesOfPage = Map.of();
     private boolean more = true;
 
-    InstancePages(EventLoopExecutor loop, KeyValue store, Predicate<String> candidates, RecordReader records) {
+    InstancePages(EventLoop loop, KeyValue store, Predicate<String> candidates, RecordReader records) {
         this.records = records;
         this.loop = loop;
         this.store = store;

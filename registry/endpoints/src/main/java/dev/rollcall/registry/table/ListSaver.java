@@ -1,6 +1,6 @@
 package dev.rollcall.registry.table;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -50,7 +50,7 @@ final class ListSaver {
     private static final int MAX_UNREACHABLE = 500;
 
     private final EndpointTable table;
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final SavedListsFile file;
     private final SavedLists.Owner owner;
     private final String boot;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.table;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.port.KeyValue;
@@ -57,7 +57,7 @@ public final class SavedLists {
     private static final Logger LOG = LoggerFactory.getLogger(SavedLists.class);
 
     private final EndpointTable table;
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final SavedListsFile file;
     private final Owner owner;
     private final String boot = SavedTime.currentBoot();

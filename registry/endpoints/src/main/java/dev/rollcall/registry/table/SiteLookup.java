@@ -102,7 +102,7 @@ final class SiteLookup implements Lookup {
 
     @Override
     public Subscription observe(String service, EndpointListener listener) {
-        Subscriber subscriber = new Subscriber(sites.loop.caller(), listener);
+        Subscriber subscriber = new Subscriber(sites.loop.callersLoop()::run, listener);
         List<Subscription> subscriptions = new ArrayList<>();
         Runnable follow = () -> resubscribe(service, subscriber, subscriptions);
         sites.loop.run(() -> {

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.mirror.MovedPrefix;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
@@ -48,7 +48,7 @@ public final class Sites {
     private static final long ELECTION_MS = 10_000;
 
     final EndpointTable local;
-    final EventLoopExecutor loop;
+    final EventLoop loop;
     /** They run on the loop when a link or the name of this site has changed. */
     final Set<Runnable> listeners = new LinkedHashSet<>();
 

@@ -1,9 +1,9 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.corrections.Corrections;
@@ -40,7 +40,7 @@ final class TableReview {
 
     private final EndpointTable local;
     private final MassLossProtection protection;
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final @Nullable Prober prober;
     private final @Nullable ProbeRound round;
     private long agents;
@@ -79,7 +79,7 @@ final class TableReview {
     TableReview(
             EndpointTable local,
             MassLossProtection protection,
-            @Nullable Function<EventLoopExecutor, Probes> newProbes,
+            @Nullable Function<EventLoop, Probes> newProbes,
             long probeIntervalMs) {
         this.local = local;
         this.protection = protection;

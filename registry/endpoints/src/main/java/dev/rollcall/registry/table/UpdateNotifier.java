@@ -1,7 +1,7 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.common.heap.ShrinkingSet;
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.table.records.Following;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,7 +19,7 @@ final class UpdateNotifier {
     /** Name of the topic for changes of any service; no service has this name. */
     static final String ALL = Following.Readers.ANY;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Function<String, @Nullable ServiceView> current;
     private final Map<String, Topic> topics = new HashMap<>();
 
@@ -27,7 +27,7 @@ final class UpdateNotifier {
     private final Set<String> postponed = new HashSet<>();
 
     /** @param current returns null for a service that is not held, or that waits for copies */
-    UpdateNotifier(EventLoopExecutor loop, Function<String, @Nullable ServiceView> current) {
+    UpdateNotifier(EventLoop loop, Function<String, @Nullable ServiceView> current) {
         this.loop = loop;
         this.current = current;
     }

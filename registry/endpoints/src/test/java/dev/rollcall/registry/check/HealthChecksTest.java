@@ -3,10 +3,11 @@ package dev.rollcall.registry.check;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.VertxHosts;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.HostLookup;
@@ -35,7 +36,7 @@ class HealthChecksTest {
             .build();
 
     private final Vertx vertx = Vertx.vertx();
-    private final EventLoopExecutor loop = new EventLoopExecutor(vertx);
+    private final EventLoop loop = new VertxEventLoop(vertx);
     private final Probes probes = new Probes(loop, new VertxHosts());
     private final AtomicInteger status = new AtomicInteger(200);
     private final AtomicInteger open = new AtomicInteger();

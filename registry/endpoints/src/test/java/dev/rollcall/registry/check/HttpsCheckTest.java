@@ -3,10 +3,11 @@ package dev.rollcall.registry.check;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.VertxHosts;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
@@ -41,7 +42,7 @@ class HttpsCheckTest {
     private final Vertx vertx = Vertx.vertx(new VertxOptions()
             .setAddressResolverOptions(new AddressResolverOptions()
                     .setHostsValue(Buffer.buffer("127.0.0.1 localhost\n127.0.0.1 service.example\n"))));
-    private final EventLoopExecutor loop = new EventLoopExecutor(vertx);
+    private final EventLoop loop = new VertxEventLoop(vertx);
     private final Probes probes = new Probes(loop, new VertxHosts());
     private final AtomicReference<String> serverName = new AtomicReference<>("");
 

@@ -12,12 +12,14 @@ import dev.rollcall.common.store.NotAdmittedException;
 import dev.rollcall.common.store.Pacing;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValueException;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,7 +30,7 @@ class CatchUpTest implements CatchUp.Store {
     private static final Vertx VERTX = Vertx.vertx();
     private static final int MIRRORS = 50;
 
-    private final VirtualLoop loop = new VirtualLoop();
+    private final ManualLoop loop = new ManualLoop(VERTX, 0, new Random(1));
     private final InMemoryKeyValue store = new InMemoryKeyValue(VERTX, () -> loop::run);
     private final CatchUp catchUp = new CatchUp(loop, this);
     private final List<KeyMirror<Change>> mirrors = new ArrayList<>();
@@ -57,7 +59,7 @@ class CatchUpTest implements CatchUp.Store {
     void startMirrors() {
         store.pacedBy(catchUp);
         IntStream.range(0, MIRRORS).forEach(this::startMirror);
-        loop.pass(1);
+        loop.advance(1);
     }
 
     @AfterAll
@@ -68,7 +70,7 @@ class CatchUpTest implements CatchUp.Store {
     @Test
     void allWorkWaitsForOneAdmissionAndGivesTheSlotBack() {
         last().queued();
-        loop.pass(600_000);
+        loop.advance(600_000);
         assertEquals(1, requests.size());
         assertEquals(0, lists);
         assertEquals(600_000, catchUp.queuedMs());
@@ -84,7 +86,7 @@ class CatchUpTest implements CatchUp.Store {
     void laterWorkNeedsNoAdmission() {
         admit();
         startMirror(MIRRORS);
-        loop.pass(1);
+        loop.advance(1);
         assertEquals(MIRRORS + 1, lists);
         assertEquals(1, requests.size());
     }
@@ -94,11 +96,11 @@ class CatchUpTest implements CatchUp.Store {
         admit();
         store.down(true);
         for (int attempt = 1; attempt <= 10; attempt++) {
-            loop.pass(3_000);
+            loop.advance(3_000);
             assertEquals(1 + attempt, requests.size());
             last().ended(new KeyValueException(14, "no leader"));
         }
-        loop.pass(3_000);
+        loop.advance(3_000);
         assertEquals("no leader", String.valueOf(mirrors.get(0).failure()).replaceAll(".*: ", ""));
 
         store.down(false);
@@ -113,30 +115,30 @@ class CatchUpTest implements CatchUp.Store {
         assertEquals(MIRRORS, lists);
 
         store.dropWatches();
-        loop.pass(3_000);
+        loop.advance(3_000);
         refuse();
         assertEquals(2 * MIRRORS, lists, "one lost connection");
 
         store.dropWatches();
-        loop.pass(3_000);
+        loop.advance(3_000);
         last().ended(new KeyValueException(14, "no leader"));
-        loop.pass(3_000);
+        loop.advance(3_000);
         refuse();
         assertEquals(2 * MIRRORS, lists);
-        loop.pass(crowd().jitterMs());
+        loop.advance(crowd().jitterMs());
         assertEquals(3 * MIRRORS, lists);
     }
 
     @Test
     void responseThatArrivesDuringAPauseOfTheProcessIsNoTimeout() {
-        CompletableFuture<String> call = new CompletableFuture<>();
+        Promise<String> call = Promise.promise();
         List<Object> outcomes = new ArrayList<>();
-        loop.await(call, 5_000, outcomes::add, outcomes::add);
+        loop.withTimeout(5_000, call.future()).onComplete(outcomes::add, outcomes::add);
         loop.pause(20_000);
-        loop.pass(1);
+        loop.advance(1);
         assertTrue(outcomes.isEmpty());
         call.complete("response");
-        loop.pass(5_000);
+        loop.advance(5_000);
         assertEquals(List.of("response"), outcomes);
     }
 
@@ -157,11 +159,11 @@ class CatchUpTest implements CatchUp.Store {
     private void admit() {
         last().queued();
         last().admitted();
-        loop.pass(1);
+        loop.advance(1);
     }
 
     private void refuse() {
         last().ended(new KeyValueException(2, "mvcc: watcher range is empty"));
-        loop.pass(1);
+        loop.advance(1);
     }
 }

@@ -8,6 +8,7 @@ import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.common.store.LeaseKeeper;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import io.vertx.core.Vertx;
@@ -16,6 +17,7 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
@@ -27,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KeyMirrorTest {
     private static final Vertx VERTX = Vertx.vertx();
 
-    private final VirtualLoop loop = new VirtualLoop();
+    private final ManualLoop loop = new ManualLoop(VERTX, 0, new Random(1));
     private final InMemoryKeyValue store = new InMemoryKeyValue(VERTX, () -> Runnable::run);
     private final Content content = new Content();
     private final KeyMirror<Change> mirror =
@@ -48,7 +50,7 @@ class KeyMirrorTest {
         store.put("k/a", "new");
         store.put("k/b", "same");
         store.put("k/c", "later");
-        loop.pass(1_000);
+        loop.advance(1_000);
         assertEquals(Map.of("k/a", "new", "k/b", "same", "k/c", "later"), content.values);
         assertEquals(List.of(), content.events, "no change of the other history is added to the old content");
     }
@@ -62,7 +64,7 @@ class KeyMirrorTest {
             start();
             store.restore(backup);
             change.run();
-            loop.pass(4_000);
+            loop.advance(4_000);
         }
         assertEquals("new", content.values.get("k/0"));
         assertNull(content.values.get("k/1"));
@@ -75,7 +77,7 @@ class KeyMirrorTest {
         mirror.start();
         store.restore(backup);
         store.put("k/b", "new");
-        loop.pass(1_000);
+        loop.advance(1_000);
         assertEquals(Map.of("k/b", "new"), content.values);
     }
 
@@ -89,7 +91,7 @@ class KeyMirrorTest {
         store.restore(backup);
         store.put("k/b", "new");
         store.put("k/c", "later");
-        loop.pass(1_000);
+        loop.advance(1_000);
         assertEquals(Map.of("k/b", "new", "k/c", "later"), content.values);
     }
 
@@ -101,11 +103,11 @@ class KeyMirrorTest {
         store.delete("k/0");
         KeyMirror.ofPart(loop, StoreSource.ofPrefix(store, "k/"), content, content::load)
                 .start();
-        loop.pass(1_000);
+        loop.advance(1_000);
         store.restore(backup);
         store.delete("k/1");
         store.put(changedLater ? "k/9" : "other", "later");
-        loop.pass(3_000);
+        loop.advance(3_000);
         assertEquals(Set.copyOf(store.keys("k/")), content.values.keySet());
     }
 
@@ -115,11 +117,11 @@ class KeyMirrorTest {
         store.put("k/a", "lost");
         store.put("k/empty", "");
         mirror.start();
-        loop.pass(1_000);
+        loop.advance(1_000);
         store.restore(backup);
         store.put("k/b", "new");
         store.put("k/empty", "");
-        loop.pass(1_000);
+        loop.advance(1_000);
         assertEquals(Map.of("k/b", "new", "k/empty", ""), content.values);
     }
 
@@ -130,10 +132,10 @@ class KeyMirrorTest {
         store.put("other", "x");
         KeyMirror.ofChanges(loop, StoreSource.ofPrefix(store, "k/"), content, store.revision())
                 .start();
-        loop.pass(1);
+        loop.advance(1);
         store.restore(backup);
         store.put("k/a", "missed");
-        loop.pass(1_000);
+        loop.advance(1_000);
         assertEquals(1, content.losses);
         assertEquals(0, store.openWatches());
     }
@@ -150,10 +152,10 @@ class KeyMirrorTest {
         store.put("k/a", "lost");
         KeyMirror.ofRange(loop, StoreSource.ofPrefix(released, "k/"), content, content::load)
                 .start();
-        loop.pass(60_000);
+        loop.advance(60_000);
         store.restore(backup);
         store.put("k/b", "new");
-        loop.pass(60_000);
+        loop.advance(60_000);
         assertEquals(Map.of("k/b", "new"), content.values);
         assertEquals(2, store.listings());
     }
@@ -166,7 +168,7 @@ class KeyMirrorTest {
         store.dropWatches();
         store.put("k/new", "v");
         store.delete("k/new");
-        loop.pass(1_000);
+        loop.advance(1_000);
         assertEquals(List.of("k/new", "k/new"), content.events);
         assertEquals(1, store.listings());
         assertEquals(samples + 2, store.samples());
@@ -178,10 +180,10 @@ class KeyMirrorTest {
         start();
         store.put("other", "1");
         store.put("other", "2");
-        loop.pass(6_000);
+        loop.advance(6_000);
         store.compact();
         store.dropWatches();
-        loop.pass(1_000);
+        loop.advance(1_000);
         assertEquals(1, store.openWatches());
         assertEquals(1, store.listings());
     }
@@ -192,11 +194,11 @@ class KeyMirrorTest {
         store.put("k/a", "before the pause");
         store.down(true);
         loop.pause(60_000);
-        loop.pass(0);
+        loop.advance(0);
         assertEquals(List.of("k/a"), content.events);
         assertTrue(mirror.ageMs() >= 60_000, "age " + mirror.ageMs());
         store.down(false);
-        loop.pass(1_000);
+        loop.advance(1_000);
         assertTrue(mirror.ageMs() <= 1_000, "age " + mirror.ageMs());
     }
 
@@ -206,9 +208,9 @@ class KeyMirrorTest {
         start();
         store.silenceWatches();
         store.delete("k/0");
-        loop.pass(9_000);
+        loop.advance(9_000);
         assertTrue(mirror.ageMs() >= 9_000, "age " + mirror.ageMs());
-        loop.pass(3_000);
+        loop.advance(3_000);
         assertEquals(List.of("k/0"), content.events);
         assertTrue(mirror.ageMs() <= 5_000, "age " + mirror.ageMs());
     }
@@ -216,21 +218,21 @@ class KeyMirrorTest {
     @Test
     void leaseIsRenewedSoonAfterFailureAndItsLossIsReportedOnce() {
         long lease = store.grant(12).result().leaseId();
-        new LeaseKeeper(loop, 12, () -> store.renew(lease).toCompletionStage(), () -> content.losses++).start();
+        new LeaseKeeper(loop, 12, () -> store.renew(lease), () -> content.losses++).start();
         store.down(true);
-        loop.pass(4_000);
+        loop.advance(4_000);
         store.down(false);
-        loop.pass(1_000);
+        loop.advance(1_000);
         assertEquals(1, store.renewals(lease));
         store.expire(lease);
-        loop.pass(60_000);
+        loop.advance(60_000);
         assertEquals(2, store.renewals(lease));
         assertEquals(1, content.losses);
     }
 
     private void start() {
         mirror.start();
-        loop.pass(1);
+        loop.advance(1);
         assertEquals(1, store.openWatches());
     }
 

@@ -7,13 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.ManualScheduler;
+import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.fixture.Records;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -57,7 +57,7 @@ class OnDemandTableTest {
     @TempDir
     Path directory;
 
-    private final ManualScheduler clock = new ManualScheduler(1_000_000_000L);
+    private final ManualLoop clock = new ManualLoop(VERTX, 1_000_000_000L);
     private final InMemoryKeyValue store = new InMemoryKeyValue(VERTX, () -> clock::run);
     private int calls;
     private boolean voter;
@@ -505,7 +505,7 @@ class OnDemandTableTest {
                     calls += method.getName().equals("pacing") ? 0 : 1;
                     return method.invoke(store, arguments);
                 });
-        table = EndpointTable.withProtection(new EventLoopExecutor(VERTX, clock), counted, SilentProbes::new)
+        table = EndpointTable.withProtection(clock, counted, SilentProbes::new)
                 .withMaxBytes(MAX_BYTES)
                 .onDemand(new OnDemand(() -> !voter, always, pinned, directory.resolve("agent/used")));
         table.start();
@@ -513,7 +513,7 @@ class OnDemandTableTest {
     }
 
     private static final class SilentProbes extends Probes {
-        SilentProbes(EventLoopExecutor loop) {
+        SilentProbes(EventLoop loop) {
             super(loop, HostLookup.system(VERTX));
         }
 

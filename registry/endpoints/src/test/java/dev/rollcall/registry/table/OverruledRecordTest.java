@@ -7,9 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.ManualScheduler;
+import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.fixture.Records;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceRules;
@@ -30,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The results of an agent's own checks, which its table lists in place of those in the store. */
 class OverruledRecordTest {
     private final Vertx vertx = Vertx.vertx();
-    private final ManualScheduler clock = new ManualScheduler(1_000_000_000L);
+    private final ManualLoop clock = new ManualLoop(vertx, 1_000_000_000L);
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx, () -> clock::run);
 
     @AfterEach
@@ -48,7 +47,7 @@ class OverruledRecordTest {
         store.put(
                 ServiceRules.key("orders"),
                 ServiceRules.NONE.withFailover(toWest, "").encode().encode());
-        EndpointTable table = new EndpointTable(new EventLoopExecutor(vertx, clock), withoutCopies(), null, 0);
+        EndpointTable table = new EndpointTable(clock, withoutCopies(), null, 0);
         table.overrule(Records.instance("orders", "o1", first), false);
         table.start();
         clock.advance(ofMillis(500));

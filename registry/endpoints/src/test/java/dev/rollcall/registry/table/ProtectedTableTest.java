@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.fixture.VertxHosts;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.HostLookup;
@@ -44,8 +44,7 @@ class ProtectedTableTest {
             probeCount.incrementAndGet();
             return new VertxHosts().resolve(host, port);
         };
-        return new EndpointTable(
-                new EventLoopExecutor(vertx), store, loop -> new Probes(loop, hosts), PROBE_INTERVAL_MS);
+        return new EndpointTable(new VertxEventLoop(vertx), store, loop -> new Probes(loop, hosts), PROBE_INTERVAL_MS);
     }
 
     /** Counts suspects without a lookup of their service. */

@@ -9,15 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.ManualScheduler;
+import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.fixture.VertxHosts;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Instance;
@@ -58,7 +58,7 @@ class SavedListsTest {
     private static final int MAX_BYTES = 100_000;
     private static final Failover TO_WEST = new Failover(List.of("west"), 2, ofSeconds(30), List.of());
 
-    private ManualScheduler clock = new ManualScheduler(1_000_000_000L);
+    private ManualLoop clock = new ManualLoop(VERTX, 1_000_000_000L);
     private boolean silent;
     private final InMemoryKeyValue store = new InMemoryKeyValue(VERTX, () -> silent ? task -> {} : clock::run);
     private Path file;
@@ -393,17 +393,16 @@ class SavedListsTest {
     }
 
     private void restart(Duration pause) {
-        clock = new ManualScheduler(clock.currentTimeMillis() + pause.toMillis());
+        clock = new ManualLoop(VERTX, clock.currentTimeMillis() + pause.toMillis());
         OnDemand held = new OnDemand(() -> !voter, usedOnly, Set.of(), file.resolveSibling("used-services"));
-        table = new EndpointTable(
-                new EventLoopExecutor(VERTX, clock), store, refusing == null ? null : this::probes, 1_000);
+        table = new EndpointTable(clock, store, refusing == null ? null : this::probes, 1_000);
         table.withMaxBytes(MAX_BYTES).onDemand(held).sites().configure("dc1", MAX_BYTES, held);
         saved = new SavedLists(table, file, new Owner());
         table.start();
         saved.start();
     }
 
-    private Probes probes(EventLoopExecutor loop) {
+    private Probes probes(EventLoop loop) {
         return new Probes(loop, new VertxHosts()) {
             @Override
             public Probe of(CheckDefinition check) {

@@ -7,9 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.ManualScheduler;
+import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.fixture.Records;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
@@ -132,7 +131,7 @@ class StaleTableTest {
 
     /** A table with a manual clock, whose stale lists get their pages from the test. */
     private final class SlowList {
-        final ManualScheduler clock = new ManualScheduler(HOUR_MS);
+        final ManualLoop clock = new ManualLoop(vertx, HOUR_MS);
         final List<Consumer<List<KeyValue.Pair>>> scans = new ArrayList<>();
         final Promise<KeyValue.Scan> end = Promise.promise();
         final EndpointTable reader;
@@ -149,7 +148,7 @@ class StaleTableTest {
                         }
                         return method.invoke(down, arguments);
                     });
-            reader = new EndpointTable(new EventLoopExecutor(vertx, clock), member, null, 0);
+            reader = new EndpointTable(clock, member, null, 0);
             reader.start();
             clock.advance(Duration.ofSeconds(2));
         }

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.base.net;
 
-import dev.rollcall.agent.base.store.ContextLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import io.netty.util.NetUtil;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -110,7 +110,7 @@ public final class HostResolver {
 
     /** Returns the addresses of a host name, in a later task of the caller's context. */
     public Future<List<InetAddress>> resolveName(String host) {
-        return ContextLoop.completeOn(vertx.getOrCreateContext(), addresses(host));
+        return VertxEventLoop.completeOn(vertx.getOrCreateContext(), addresses(host));
     }
 
     /**

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.common.store.ConnectionRace;
+import dev.rollcall.common.store.VertxEventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -62,13 +62,9 @@ class ConnectionRaceTest {
 
     private SocketAddress run(Function<SocketAddress, Future<SocketAddress>> connect) throws Exception {
         Promise<SocketAddress> outcome = Promise.promise();
-        vertx.runOnContext(v -> Future.fromCompletionStage(new ConnectionRace<SocketAddress, SocketAddress>(
-                                new ContextLoop(vertx.getOrCreateContext()),
-                                List.of(ONE, TWO, THREE),
-                                connect.andThen(Future::toCompletionStage),
-                                discarded::add,
-                                failure -> false)
-                        .run())
+        vertx.runOnContext(v -> new ConnectionRace<SocketAddress, SocketAddress>(
+                        new VertxEventLoop(vertx), List.of(ONE, TWO, THREE), connect, discarded::add, failure -> false)
+                .run()
                 .onComplete(outcome));
         return outcome.future().toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
     }

@@ -4,12 +4,12 @@ import dev.rollcall.agent.api.http.StoreErrors;
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.base.Booleans;
 import dev.rollcall.agent.base.Version;
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.consul.http.common.CommonParameters;
 import dev.rollcall.agent.consul.http.common.ConsulResponse;
 import dev.rollcall.agent.consul.http.query.Schema;
 import dev.rollcall.agent.consul.http.query.TableQueries;
 import dev.rollcall.agent.consul.http.query.TableQueries.Elements;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.net.Authority;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.model.HostPort;
@@ -156,7 +156,7 @@ final class ClusterRoutes {
 
     private void members(RoutingContext context, Consumer<List<JsonObject>> respond) {
         // A cached future completes on the event loop of an earlier request.
-        ContextLoop.completeOn(context.vertx().getOrCreateContext(), members())
+        VertxEventLoop.completeOn(context.vertx().getOrCreateContext(), members())
                 .onSuccess(all ->
                         respond.accept(all.stream().map(JsonObject.class::cast).toList()))
                 .onFailure(cause -> {

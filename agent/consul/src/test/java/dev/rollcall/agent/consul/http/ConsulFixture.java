@@ -11,6 +11,8 @@ import dev.rollcall.agent.discovery.registration.ExternalRegistrar;
 import dev.rollcall.agent.discovery.registration.Registrar;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
@@ -23,7 +25,6 @@ import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.heartbeat.HeartbeatInstances;
 import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.LocalServicesOptions;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Instance;
@@ -138,7 +139,7 @@ final class ConsulFixture implements AutoCloseable {
                 () -> Future.succeededFuture(members),
                 List.of(new HostPort("127.0.0.1", 8600)),
                 "consul");
-        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        EventLoop loop = new VertxEventLoop(vertx);
         ExternalServices external = new ExternalServices(loop, store, registry.table());
         NodeList nodes = new NodeList(
                 loop,

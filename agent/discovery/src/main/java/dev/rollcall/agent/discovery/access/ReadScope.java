@@ -2,8 +2,8 @@ package dev.rollcall.agent.discovery.access;
 
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.call.Caller;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.model.Target;
 import io.vertx.core.Future;
 import java.util.Collection;
@@ -113,7 +113,7 @@ public final class ReadScope {
         if (gate == null) {
             return Future.succeededFuture(service -> true);
         }
-        return ContextLoop.completeOn(gate.vertx.getOrCreateContext(), ask(rights -> {
+        return VertxEventLoop.completeOn(gate.vertx.getOrCreateContext(), ask(rights -> {
             lastSelected = rights;
             return rights.coversAll(Rights.Action.READ)
                     .compose(all -> all

@@ -8,9 +8,9 @@ import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.CatalogStatus.State;
 import dev.rollcall.agent.discovery.catalog.filter.Expression;
 import dev.rollcall.agent.discovery.catalog.filter.Filter;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.dns.DnsCatalog;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceRules;
@@ -140,7 +140,7 @@ public final class Catalog {
                 new Scans(vertx, table, limits.maxInstances() * INSTANCE_BYTES, parent == null ? null : parent.scans);
         this.voter = voter;
         this.forwarding = new Forwarding(voter);
-        this.searches = new RemoteSearches(new EventLoopExecutor(vertx), scans, voter);
+        this.searches = new RemoteSearches(new VertxEventLoop(vertx), scans, voter);
         this.vertx = vertx;
         this.table = table;
         this.enabled = enabled;
@@ -324,7 +324,7 @@ public final class Catalog {
 
     /** Returns the indexes for DNS, with the names of nodes. */
     public DnsCatalog names(NodeList nodes) {
-        return new NodeSearch(table, this, nodes, voter, new EventLoopExecutor(vertx));
+        return new NodeSearch(table, this, nodes, voter, new VertxEventLoop(vertx));
     }
 
     /** Whether filtered queries are enabled. */

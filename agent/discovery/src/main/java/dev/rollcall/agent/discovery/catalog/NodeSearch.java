@@ -1,10 +1,10 @@
 package dev.rollcall.agent.discovery.catalog;
 
 import dev.rollcall.agent.api.http.request.VoterClient;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.dns.DnsCatalog;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -38,7 +38,7 @@ final class NodeSearch implements DnsCatalog {
     private final Catalog catalog;
     private final NodeList nodes;
     private final VoterClient voter;
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
 
     // Confined to the loop.
     private final Map<String, Answer> kept = new HashMap<>();
@@ -46,7 +46,7 @@ final class NodeSearch implements DnsCatalog {
 
     private record Answer(Future<List<Instance>> node, long askedNanos) {}
 
-    NodeSearch(EndpointTable table, Catalog catalog, NodeList nodes, VoterClient voter, EventLoopExecutor loop) {
+    NodeSearch(EndpointTable table, Catalog catalog, NodeList nodes, VoterClient voter, EventLoop loop) {
         this.table = table;
         this.local = DnsCatalog.of(table);
         this.catalog = catalog;

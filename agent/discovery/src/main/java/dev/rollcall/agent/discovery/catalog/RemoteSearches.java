@@ -1,7 +1,7 @@
 package dev.rollcall.agent.discovery.catalog;
 
 import dev.rollcall.agent.api.http.request.VoterClient;
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
@@ -30,7 +30,7 @@ final class RemoteSearches {
 
     private static final int ANSWER_BYTES = 200;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final Scans scans;
     private final VoterClient voter;
     private final Map<InstanceSearch, Promise<List<Instance>>> waiting = new LinkedHashMap<>();
@@ -41,7 +41,7 @@ final class RemoteSearches {
 
     private record Answer(List<Instance> instances, long untilNanos) {}
 
-    RemoteSearches(EventLoopExecutor loop, Scans scans, VoterClient voter) {
+    RemoteSearches(EventLoop loop, Scans scans, VoterClient voter) {
         this.loop = loop;
         this.scans = scans;
         this.voter = voter;

@@ -6,9 +6,9 @@ import dev.rollcall.agent.api.http.Problem;
 import dev.rollcall.agent.api.http.StoreErrors;
 import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.ReadScope;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.agents.AgentList;
 import dev.rollcall.registry.agents.AgentList.Entry;
 import dev.rollcall.registry.agents.AgentList.Listing;
@@ -98,7 +98,7 @@ public final class AgentListRoutes {
 
     /** Runs a task with the recorded agents, within the limit of lists. A list that cannot be read is empty and incomplete. */
     <T> Future<T> withAll(RoutingContext context, Function<Listing, Future<T>> task) {
-        return ContextLoop.completeOn(context.vertx().getOrCreateContext(), turn())
+        return VertxEventLoop.completeOn(context.vertx().getOrCreateContext(), turn())
                 .compose(admitted -> agents.read(null, table.freshness() != Freshness.CURRENT)
                         .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS))
                 .otherwise(new Listing(List.of(), true))

@@ -11,6 +11,7 @@ import dev.rollcall.agent.discovery.registration.Registrar;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.discovery.DiscoveryRoutes.Limits;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.dns.DnsResolver;
@@ -19,7 +20,6 @@ import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.heartbeat.HeartbeatInstances;
 import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.LocalServicesOptions;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
@@ -117,10 +117,9 @@ final class DiscoveryFixture implements AutoCloseable {
                 registry,
                 new Registrar(
                         registry,
-                        new InstanceRequests(
-                                new EventLoopExecutor(vertx), store, registry.services(), registry.table()),
+                        new InstanceRequests(new VertxEventLoop(vertx), store, registry.services(), registry.table()),
                         new HeartbeatInstances(
-                                new EventLoopExecutor(vertx),
+                                new VertxEventLoop(vertx),
                                 store,
                                 store,
                                 registry.table(),

@@ -2,9 +2,10 @@ package dev.rollcall.agent.process.agreement;
 
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.imports.Importer;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceAttributes;
@@ -35,7 +36,7 @@ record ImportedInstance(Instance instance) implements Importer.Source {
                 .build();
         Vertx vertx = Vertx.vertx();
         host.onClose(() -> vertx.close().await());
-        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        EventLoop loop = new VertxEventLoop(vertx);
         KeyValue store = new EtcdKeyValue(EtcdClient.connect(vertx, "127.0.0.1:" + host.port));
         loop.run(
                 new Importer(

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.member.disk;
 
-import dev.rollcall.agent.base.store.ContextLoop;
 import dev.rollcall.agent.member.api.StateSnapshots;
 import dev.rollcall.agent.member.metrics.MemberEvents;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.sqlite.DamagedFileException;
@@ -34,7 +34,7 @@ public record LocalStateSnapshots(Vertx vertx, SqliteSnapshots snapshots, Member
 
     /** Completes on the caller's event loop. */
     private <T> Future<T> onCallersLoop(String what, CompletableFuture<T> work) {
-        return ContextLoop.completeOn(vertx.getOrCreateContext(), Future.fromCompletionStage(work))
+        return VertxEventLoop.completeOn(vertx.getOrCreateContext(), Future.fromCompletionStage(work))
                 .recover(failure -> Future.failedFuture(toEtcd(what, failure)));
     }
 

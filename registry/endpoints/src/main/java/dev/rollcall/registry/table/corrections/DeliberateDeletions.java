@@ -1,6 +1,6 @@
 package dev.rollcall.registry.table.corrections;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
@@ -24,7 +24,7 @@ final class DeliberateDeletions {
     private static final int MAX_WAITING = 1_000;
     private static final long PAUSE_MS = 1_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final MassLossProtection protection;
     private final Runnable onChange;
@@ -35,7 +35,7 @@ final class DeliberateDeletions {
 
     private record Deletion(Pair event, Loss loss) {}
 
-    DeliberateDeletions(EventLoopExecutor loop, KeyValue store, MassLossProtection protection, Runnable onChange) {
+    DeliberateDeletions(EventLoop loop, KeyValue store, MassLossProtection protection, Runnable onChange) {
         this.loop = loop;
         this.store = store;
         this.protection = protection;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.table.corrections;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.port.KeyValue;
@@ -25,7 +25,7 @@ public final class LossConfirmation {
      * Whether a service has instances or a history in the store. Other agents can then have suspects that this one has never seen. True
      * if the store does not tell.
      */
-    public static Future<Boolean> isKnown(EventLoopExecutor loop, KeyValue store, String service) {
+    public static Future<Boolean> isKnown(EventLoop loop, KeyValue store, String service) {
         Future<Boolean> known = hasKeys(store, InstanceRecord.INSTANCES + service)
                 .compose(found -> found ? Future.succeededFuture(true) : hasKeys(store, "rollcall/history/" + service));
         return loop.timed(known.otherwise(true));
@@ -38,7 +38,7 @@ public final class LossConfirmation {
     }
 
     /** Writes the key and returns its revision. */
-    public static Future<Long> write(EventLoopExecutor loop, KeyValue store, String service, String user) {
+    public static Future<Long> write(EventLoop loop, KeyValue store, String service, String user) {
         JsonObject json = JsonObject.of(
                 "lossConfirmed", Instant.ofEpochMilli(loop.currentTimeMillis()).toString());
         String value = (user.isEmpty() ? json : json.put("user", InstanceUsers.truncated(user))).encode();

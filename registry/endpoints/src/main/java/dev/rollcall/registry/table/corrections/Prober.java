@@ -1,10 +1,10 @@
 package dev.rollcall.registry.table.corrections;
 
 import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -41,8 +41,8 @@ public final class Prober {
     private static final long TICK_MS = 100;
     private static final int MAX_STARTS_PER_TICK = 20;
 
-    private final EventLoopExecutor loop;
-    private final Function<EventLoopExecutor, Probes> newProbes;
+    private final EventLoop loop;
+    private final Function<EventLoop, Probes> newProbes;
     private final long minIntervalMs;
     private final Listener listener;
     private final double phase;
@@ -93,11 +93,7 @@ public final class Prober {
         }
     }
 
-    public Prober(
-            EventLoopExecutor loop,
-            Function<EventLoopExecutor, Probes> newProbes,
-            long minIntervalMs,
-            Listener listener) {
+    public Prober(EventLoop loop, Function<EventLoop, Probes> newProbes, long minIntervalMs, Listener listener) {
         this.loop = loop;
         this.newProbes = newProbes;
         this.minIntervalMs = minIntervalMs;

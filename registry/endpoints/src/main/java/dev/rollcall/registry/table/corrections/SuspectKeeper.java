@@ -1,7 +1,7 @@
 package dev.rollcall.registry.table.corrections;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 public final class SuspectKeeper {
     private static final long EXPIRY_CHECK_MS = 1_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final Corrections corrections;
     private final MassLossProtection protection;
@@ -36,11 +36,7 @@ public final class SuspectKeeper {
 
     /** @param onChange runs when suspects may have changed without an event of the store */
     public SuspectKeeper(
-            EventLoopExecutor loop,
-            KeyValue store,
-            Corrections corrections,
-            Runnable onChange,
-            Runnable onNewSuspects) {
+            EventLoop loop, KeyValue store, Corrections corrections, Runnable onChange, Runnable onNewSuspects) {
         this.loop = loop;
         this.store = store;
         this.corrections = corrections;

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.table.corrections;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -27,7 +27,7 @@ final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load
     private final KeyValue store;
     private final StoredLists lists;
     private final Runnable onChange;
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final MassLossProtection protection;
 
     private @Nullable KeyMirror<Change> mirror;
@@ -39,7 +39,7 @@ final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load
     private long listedNanos;
     private boolean listing;
 
-    TakenAddresses(EventLoopExecutor loop, KeyValue store, Corrections corrections, Runnable onChange) {
+    TakenAddresses(EventLoop loop, KeyValue store, Corrections corrections, Runnable onChange) {
         this.loop = loop;
         this.store = store;
         this.lists = corrections.stored;

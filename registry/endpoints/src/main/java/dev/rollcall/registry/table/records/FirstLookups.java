@@ -1,6 +1,6 @@
 package dev.rollcall.registry.table.records;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.DnsLabel;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -24,7 +24,7 @@ final class FirstLookups {
     private static final int MAX_LISTS = 8;
 
     private final Following table;
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final HeldServices held;
     private final Consumer<String> onChange;
     private final Queue<Waiting> waiting = new ArrayDeque<>();

@@ -1,11 +1,11 @@
 package dev.rollcall.registry.table.records;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.port.KeyValue;
 import java.util.Set;
 
 /** What the classes that follow the store for one table have in common. */
-public record Following(EventLoopExecutor loop, KeyValue store, StoredLists lists, Readers readers) {
+public record Following(EventLoop loop, KeyValue store, StoredLists lists, Readers readers) {
     /** The clients of a table, whose needs decide which services it follows. All methods run on its loop. */
     public interface Readers {
         /** Stands for any service in a subscription. No service has this name. */

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.table.records;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.port.KeyValue.Change;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -30,7 +30,7 @@ final class HeldServices implements ListAge {
     private static final int FEED_BYTES = 2_500;
 
     private final Following table;
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final StoredLists lists;
     private final ServiceUses uses;
     private final Predicate<String> isNeeded;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.table.records;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,7 +14,7 @@ public final class OmissionWatch {
     private static final int CHECKS_BETWEEN_WARNINGS = 60;
     private static final int NAMED_SERVICES = 10;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final StoredLists lists;
     private final Runnable relist;
     private boolean watching;
@@ -22,7 +22,7 @@ public final class OmissionWatch {
     private long checks;
     private long nextList;
 
-    public OmissionWatch(EventLoopExecutor loop, StoredLists lists, Runnable relist) {
+    public OmissionWatch(EventLoop loop, StoredLists lists, Runnable relist) {
         this.loop = loop;
         this.lists = lists;
         this.relist = relist;

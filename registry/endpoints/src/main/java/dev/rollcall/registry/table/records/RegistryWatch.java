@@ -1,7 +1,7 @@
 package dev.rollcall.registry.table.records;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
@@ -26,7 +26,7 @@ final class RegistryWatch implements KeyMirror.Listener<Change> {
     private static final int PAGE_KEYS = 4_000;
     private static final long CALL_TIMEOUT_MS = 10_000;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final Consumer<String> onChange;
     private final KeyMirror<Change> mirror;
@@ -41,7 +41,7 @@ final class RegistryWatch implements KeyMirror.Listener<Change> {
     private boolean closed;
 
     /** @param onChange receives the service of each change */
-    RegistryWatch(EventLoopExecutor loop, KeyValue store, Consumer<String> onChange) {
+    RegistryWatch(EventLoop loop, KeyValue store, Consumer<String> onChange) {
         this.loop = loop;
         this.store = store;
         this.onChange = onChange;

@@ -2,7 +2,7 @@ package dev.rollcall.registry.table.records;
 
 import dev.rollcall.common.file.AtomicFile;
 import dev.rollcall.common.file.PrivateFiles;
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.DnsLabel;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,7 +26,7 @@ final class SavedNames {
     private static final long DELAY_MS = 500;
     private static final int MAX_BYTES = 1 << 20;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final @Nullable Path file;
     private Set<String> saved;
     private @Nullable Supplier<Set<String>> unsaved;
@@ -34,7 +34,7 @@ final class SavedNames {
     private boolean warned;
 
     /** Reads the file, which blocks. */
-    SavedNames(EventLoopExecutor loop, @Nullable Path file) {
+    SavedNames(EventLoop loop, @Nullable Path file) {
         this.loop = loop;
         this.file = file;
         this.saved = file == null ? Set.of() : read(file);

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.table.records;
 
-import dev.rollcall.registry.loop.EventLoopExecutor;
+import dev.rollcall.common.store.EventLoop;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ public record SavedTime(long wallMs, String boot, long monotonicMs) {
         }
     }
 
-    public static SavedTime ago(long ageMs, EventLoopExecutor clock, String boot) {
+    public static SavedTime ago(long ageMs, EventLoop clock, String boot) {
         return new SavedTime(clock.currentTimeMillis() - ageMs, boot, clock.monotonicMs() - ageMs);
     }
 

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.table.records;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.HistoryLostException;
 import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.SiteDirectory;
@@ -35,7 +35,7 @@ final class TableFeed implements ListAge {
     /** The pause after a long list, relative to its duration. The members need their processors to elect a leader. */
     private static final int PAUSE_FACTOR = 4;
 
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final KeyValue store;
     private final StoredLists lists;
     private final Sink sink;

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.table.records;
 
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.net.Backoff;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
@@ -49,7 +49,7 @@ public final class TableScope {
     private static final long NOT_COUNTED = -1;
 
     private final Following table;
-    private final EventLoopExecutor loop;
+    private final EventLoop loop;
     private final StoredLists lists;
     private final Following.Readers readers;
     private final @Nullable HoldOptions options;

@@ -7,9 +7,8 @@ import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.fixture.ManualScheduler;
+import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.fixture.VertxHosts;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Doubt;
 import io.vertx.core.Future;
@@ -27,8 +26,7 @@ import org.junit.jupiter.api.Test;
 class ProberTest {
 
     private final Vertx vertx = Vertx.vertx();
-    private final ManualScheduler clock = new ManualScheduler(0, new SplittableRandom(1));
-    private final EventLoopExecutor loop = new EventLoopExecutor(vertx, clock);
+    private final ManualLoop clock = new ManualLoop(vertx, 0, new SplittableRandom(1));
 
     @AfterEach
     void close() {
@@ -36,7 +34,7 @@ class ProberTest {
     }
 
     private Probes probes(Probe each) {
-        return new Probes(loop, new VertxHosts()) {
+        return new Probes(clock, new VertxHosts()) {
             @Override
             public Probe of(CheckDefinition check) {
                 return each;
@@ -49,11 +47,11 @@ class ProberTest {
     void fiveThousandAgentsSendAnInstanceAtMostAHundredProbesASecond() {
         int[] perSecond = new int[160];
         Probes counting = probes(() -> {
-            perSecond[(int) (loop.monotonicMs() / 1_000 % perSecond.length)]++;
+            perSecond[(int) (clock.monotonicMs() / 1_000 % perSecond.length)]++;
             return Future.succeededFuture(new CheckResult(CheckResult.Outcome.PASS, ""));
         });
         for (int agent = 0; agent < 5_000; agent++) {
-            Prober prober = new Prober(loop, on -> counting, Prober.INTERVAL_MS, (address, outcome, changed) -> {});
+            Prober prober = new Prober(clock, on -> counting, Prober.INTERVAL_MS, (address, outcome, changed) -> {});
             prober.follow(Map.of("10.0.0.1:80", new Prober.Pace(new Crowd(5_000), false)));
             clock.advance(Duration.ofSeconds(perSecond.length));
             assertEquals(Doubt.Reach.REACHED, prober.reach("10.0.0.1:80"));
@@ -66,7 +64,7 @@ class ProberTest {
     @Test
     void silentAddressesTakeOnlyTheirShareOfSockets() {
         Probes silent = probes(() -> Promise.<CheckResult>promise().future());
-        Prober prober = new Prober(loop, on -> silent, Prober.INTERVAL_MS, (address, outcome, changed) -> {});
+        Prober prober = new Prober(clock, on -> silent, Prober.INTERVAL_MS, (address, outcome, changed) -> {});
         prober.follow(IntStream.range(1, 1_000)
                 .mapToObj(port -> "10.0.0.1:" + port)
                 .collect(Collectors.toMap(address -> address, address -> new Prober.Pace(Crowd.NONE, false))));

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.api.http.metrics;
 
-import dev.rollcall.agent.base.store.ContextLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -27,7 +27,7 @@ public final class MetricsPage {
 
     /** Returns a page whose rendering starts after this call. Completes on the caller's context. */
     public Future<Buffer> get() {
-        return ContextLoop.completeOn(vertx.getOrCreateContext(), nextPage());
+        return VertxEventLoop.completeOn(vertx.getOrCreateContext(), nextPage());
     }
 
     private synchronized Future<Buffer> nextPage() {

@@ -16,11 +16,12 @@ import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.etcd.FakeMember;
 import dev.rollcall.agent.member.etcd.MemberBackend;
 import dev.rollcall.agent.member.etcd.common.EtcdLimits;
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.agents.ServerList;
 import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.loop.EventLoopExecutor;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.storage.lease.Lessor;
@@ -97,7 +98,7 @@ final class KvFixture implements AutoCloseable {
         table = new EndpointTable(vertx, new EtcdKeyValue(store));
         table.start();
         Await.value(table.ready());
-        EventLoopExecutor loop = new EventLoopExecutor(vertx);
+        EventLoop loop = new VertxEventLoop(vertx);
         Supplier<Nodes.Host> self = () -> new Nodes.Host(NODE, "10.0.0.9", Nodes.Agent.ALIVE, NodeState.NONE, 0);
         NodeList list = new NodeList(
                 loop,

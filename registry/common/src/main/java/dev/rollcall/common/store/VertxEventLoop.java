@@ -1,17 +1,23 @@
-package dev.rollcall.agent.base.store;
+package dev.rollcall.common.store;
 
-import dev.rollcall.common.store.EventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGenerator;
 
-/** A Vert.x context as the loop of a mirror or a lease keeper. */
-public record ContextLoop(Context context) implements EventLoop {
+/** The event loop of a Vert.x context, with the clocks of the system. */
+public record VertxEventLoop(Context context) implements EventLoop {
     /** Usable from every thread, unlike a stored {@link ThreadLocalRandom}. */
     private static final RandomGenerator RANDOM =
             () -> ThreadLocalRandom.current().nextLong();
+
+    /** Uses the context of the calling thread if it has one, otherwise a new one. */
+    public VertxEventLoop(Vertx vertx) {
+        this(vertx.getOrCreateContext());
+    }
 
     /** Passes on the outcome of a future in a later task of a context, whichever thread completes it. */
     public static <T> Future<T> completeOn(Context context, Future<T> future) {
@@ -27,12 +33,32 @@ public record ContextLoop(Context context) implements EventLoop {
 
     @Override
     public long after(long delayMs, Runnable task) {
-        return context.owner().setTimer(delayMs, id -> run(task));
+        return vertx().setTimer(Math.max(1, delayMs), id -> run(task));
     }
 
     @Override
     public void cancel(long timerId) {
-        context.owner().cancelTimer(timerId);
+        vertx().cancelTimer(timerId);
+    }
+
+    @Override
+    public <T> Future<T> blocking(Callable<T> task) {
+        return vertx().executeBlocking(task);
+    }
+
+    @Override
+    public EventLoop callersLoop() {
+        return new VertxEventLoop(vertx());
+    }
+
+    @Override
+    public long currentTimeMillis() {
+        return System.currentTimeMillis();
+    }
+
+    @Override
+    public Vertx vertx() {
+        return context.owner();
     }
 
     @Override
