@@ -20,12 +20,6 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
-    <dependency>
-      <!-- Without it, javac warns each program that uses a class with an internal method. It is not needed at run time. -->
-      <groupId>org.apiguardian</groupId>
-      <artifactId>apiguardian-api</artifactId>
-      <scope>compile</scope>
-    </dependency>
   </dependencies>
 
   <build>
@@ -46,7 +40,6 @@
                   <includes>
                     <include>dev.rollcall:rollcall-net</include>
                     <include>org.jspecify:jspecify</include>
-                    <include>org.apiguardian:apiguardian-api</include>
                   </includes>
                 </bannedDependencies>
               </rules>

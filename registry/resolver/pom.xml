@@ -64,7 +64,6 @@
                     <include>com.fasterxml.jackson.core:jackson-core</include>
                     <include>org.slf4j:slf4j-api</include>
                     <include>org.jspecify:jspecify</include>
-                    <include>org.apiguardian:apiguardian-api</include>
                   </includes>
                 </bannedDependencies>
               </rules>

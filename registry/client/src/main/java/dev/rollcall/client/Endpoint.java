@@ -1,10 +1,6 @@
 package dev.rollcall.client;
 
-import dev.rollcall.client.wire.JsonMap;
-import dev.rollcall.common.text.HostNames;
-import dev.rollcall.common.text.Labels;
 import dev.rollcall.net.Authority;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -33,7 +29,6 @@ public record Endpoint(
         Map<String, String> meta,
         int weight,
         String site) {
-    private static final int DEFAULT_WEIGHT = 100;
 
     /** Copies the collections and validates the fields that a connection needs. */
     public Endpoint {
@@ -48,29 +43,5 @@ public record Endpoint(
     /** Returns {@code address:port} for a URL, with brackets around an IPv6 address. */
     public String authority() {
         return new Authority(address, port).toString();
-    }
-
-    static Endpoint fromJson(String target, JsonMap json) {
-        Map<String, String> meta = new HashMap<>();
-        json.child("meta").fields().forEach((key, value) -> meta.put(key, String.valueOf(value)));
-        return new Endpoint(
-                json.text("name", HostNames.isLabel(target) ? target : nameOf(target, json)),
-                json.text("id", ""),
-                json.text("registeredId", json.text("id", "")),
-                json.text("address", ""),
-                (int) json.number("port", 0),
-                json.text("status", "passing"),
-                json.text("zone", ""),
-                json.texts("tags"),
-                meta,
-                // Agents of 0.2.0 can send the weight 0.
-                Math.max(1, (int) json.number("weight", DEFAULT_WEIGHT)),
-                json.text("site", ""));
-    }
-
-    /** Records have no name if it equals the label, and those from agents of 0.2.0 never have one. */
-    private static String nameOf(String target, JsonMap json) {
-        String label = json.text("service", target);
-        return label.equals(Labels.of(target)) ? target : label;
     }
 }

@@ -1,6 +1,6 @@
 package dev.rollcall.client;
 
-import dev.rollcall.registry.balance.TrafficShares;
+import dev.rollcall.client.balance.TrafficShares;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
@@ -8,11 +8,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 import java.util.function.LongToIntFunction;
 
-/**
- * Picks from one list by smooth weighted round robin. Picks stay in the caller's zone while its endpoints have at least half of the
- * average weight of the other zones. Thread-safe.
- */
-public final class EndpointPicker {
+/** Picks from one list by weight and zone. Thread-safe. */
+final class EndpointPicker {
     private final List<Endpoint> endpoints;
     private final LongToIntFunction rotation;
 
@@ -21,14 +18,9 @@ public final class EndpointPicker {
 
     /**
      * @param zone zone of the caller; empty for no preference
-     * @throws IllegalArgumentException if the list is empty
+     * @param otherSites sites whose endpoints keep their share by weight, whatever their zones are called
      */
-    public EndpointPicker(List<Endpoint> endpoints, String zone) {
-        this(endpoints, zone, Set.of());
-    }
-
-    /** @param otherSites sites whose endpoints keep their share by weight, whatever their zones are called */
-    public EndpointPicker(List<Endpoint> endpoints, String zone, Set<String> otherSites) {
+    EndpointPicker(List<Endpoint> endpoints, String zone, Set<String> otherSites) {
         this.endpoints = List.copyOf(endpoints);
         List<String> zones = endpoints.stream().map(Endpoint::zone).toList();
         long[] weights = endpoints.stream().mapToLong(Endpoint::weight).toArray();
@@ -37,7 +29,7 @@ public final class EndpointPicker {
     }
 
     /** Returns the endpoint for the next request. */
-    public Endpoint next() {
+    Endpoint next() {
         return endpoints.get(rotation.applyAsInt(picks.getAndIncrement()));
     }
 }

@@ -104,7 +104,7 @@ final class InstanceAtAgent {
         return parts;
     }
 
-    /** Consul's API responds without a body. */
+    /** Not every response has a body. */
     private JsonMap response() {
         try {
             return JsonMap.parse(lastResponse);

@@ -3,13 +3,13 @@ package dev.rollcall.client;
 import dev.rollcall.client.wire.Heartbeat;
 import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.client.wire.OwnAddress;
+import dev.rollcall.client.wire.RegistrationInternal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * and registers it again if the agent has lost it. It holds a connection, by which the agent notices a crash. An instance
  * with an address of its own moves to the next agent when its agent fails. Thread-safe.
  */
-public final class Registration implements AutoCloseable {
+public sealed class Registration implements AutoCloseable {
     /** The default lease of an agent, for which it can still list an instance that has left it. */
     private static final Duration LEFT_BEHIND = Duration.ofSeconds(10);
 
@@ -35,7 +35,7 @@ public final class Registration implements AutoCloseable {
     private volatile long leftBehindUntilNanos = System.nanoTime();
     private volatile Health reported = Health.passing();
 
-    Registration(Rollcall client, Instance instance) {
+    private Registration(Rollcall client, Instance instance) {
         this.instance = instance;
         this.client = client;
         // A heartbeat has to notice the loss of the agent before the lease of that agent ends.
@@ -56,20 +56,6 @@ public final class Registration implements AutoCloseable {
         if (health.level() != before.level()) {
             heartbeat.wake();
         }
-    }
-
-    /** Starts or ends the drain of {@code rollcall drain SERVICE/ID}, without waiting for the agent. */
-    @API(status = API.Status.INTERNAL)
-    public void setDrained(boolean drained, String reason) {
-        unsentOverrides.put("drain", Map.of("drain", drained, "reason", reason));
-        heartbeat.wake();
-    }
-
-    /** Returns the registered address; empty until an agent has told it. */
-    @API(status = API.Status.INTERNAL)
-    public String address() {
-        InstanceAtAgent at = current;
-        return at == null ? instance.address() : at.address();
     }
 
     /** Returns why the last registration or heartbeat has failed; empty if the agent has accepted it. Retries never end. */
@@ -183,5 +169,24 @@ public final class Registration implements AutoCloseable {
     /** The agent may have taken a lost connection for a crash, which the next heartbeat corrects. */
     private InstanceAtAgent at(HttpAgent agent, Instance placed) {
         return new InstanceAtAgent(client, agent, placed, heartbeat::wake);
+    }
+
+    /** The class of all registrations. */
+    static final class Internal extends Registration implements RegistrationInternal {
+        Internal(Rollcall client, Instance instance) {
+            super(client, instance);
+        }
+
+        @Override
+        public void setDrained(boolean drained, String reason) {
+            super.unsentOverrides.put("drain", Map.of("drain", drained, "reason", reason));
+            super.heartbeat.wake();
+        }
+
+        @Override
+        public String address() {
+            InstanceAtAgent at = super.current;
+            return at == null ? super.instance.address() : at.address();
+        }
     }
 }

@@ -1,5 +1,6 @@
 package dev.rollcall.client;
 
+import dev.rollcall.client.wire.ClientInternal;
 import dev.rollcall.client.wire.Daemons;
 import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.client.wire.Listing;
@@ -11,7 +12,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import org.apiguardian.api.API;
 
 /**
  * Registers the services of this JVM with an agent, and follows the endpoints of other services. One client is enough for a process. It
@@ -28,7 +28,7 @@ import org.apiguardian.api.API;
  * rollcall.close(); // drains the instance; stop the server afterwards
  * }</pre>
  */
-public final class Rollcall implements AutoCloseable {
+public sealed class Rollcall implements AutoCloseable {
     final String zone;
     final System.Logger log;
     final List<HttpAgent> agents;
@@ -39,7 +39,7 @@ public final class Rollcall implements AutoCloseable {
     private final Map<String, Registration> registrations = new HashMap<>();
     private boolean closed;
 
-    Rollcall(RollcallBuilder options) {
+    private Rollcall(RollcallBuilder options) {
         this.zone = options.zone;
         this.log = options.log;
         this.agents = options.agents.stream()
@@ -62,7 +62,7 @@ public final class Rollcall implements AutoCloseable {
      */
     public Registration register(Instance instance) {
         String id = instance.id().toLowerCase(Locale.ROOT); // agents ignore the case
-        Registration registration = new Registration(this, instance);
+        Registration registration = new Registration.Internal(this, instance);
         synchronized (this) {
             if (closed) {
                 throw new IllegalStateException("the client is closed");
@@ -112,12 +112,6 @@ public final class Rollcall implements AutoCloseable {
         return feeds.lookup(target);
     }
 
-    /** Like {@link #lookup}, with the standby and the sites that a load balancer needs. */
-    @API(status = API.Status.INTERNAL)
-    public CompletableFuture<Listing<Endpoint>> listing(String target) {
-        return feeds.listing(target);
-    }
-
     /** Returns the registered names of all services, sorted. Like {@link #lookup}, only the first call waits for an agent. */
     public CompletableFuture<List<String>> services() {
         return feeds.services();
@@ -126,12 +120,6 @@ public final class Rollcall implements AutoCloseable {
     /** Calls the callback when the first list of {@link #services} has arrived, and after each change. */
     public void onServicesChanged(Runnable callback) {
         feeds.onServicesChanged(callback);
-    }
-
-    /** Calls the callback when the names of the services or a list that a caller may have seen change. It must not block. */
-    @API(status = API.Status.INTERNAL)
-    public void onAnyChange(Runnable callback) {
-        feeds.observers.add(callback);
     }
 
     /** Drains all instances at the same time, like {@link Registration#close}, and then ends the subscriptions. */
@@ -148,5 +136,22 @@ public final class Rollcall implements AutoCloseable {
                 .forEach(CompletableFuture::join);
         agents.forEach(HttpAgent::close);
         feeds.close();
+    }
+
+    /** The class of all clients. */
+    static final class Internal extends Rollcall implements ClientInternal<Endpoint> {
+        Internal(RollcallBuilder options) {
+            super(options);
+        }
+
+        @Override
+        public CompletableFuture<Listing<Endpoint>> listing(String target) {
+            return super.feeds.listing(target);
+        }
+
+        @Override
+        public void onAnyChange(Runnable callback) {
+            super.feeds.observers.add(callback);
+        }
     }
 }

@@ -114,7 +114,7 @@ public final class RollcallBuilder {
     /** Creates a client, which connects when it is first used. */
     public Rollcall build() {
         require(tls || files.equals(NO_FILES), "certificates need agents that begin with https://");
-        return new Rollcall(this);
+        return new Rollcall.Internal(this);
     }
 
     HttpAgent connect(Authority agent, Duration timeout) {

@@ -41,7 +41,8 @@ public final class Subscription implements AutoCloseable {
     }
 
     /**
-     * Returns the endpoint for the next request, {@linkplain EndpointPicker by weight and zone}. Blocks like {@link #endpoints}.
+     * Returns the endpoint for the next request, by smooth weighted round robin. Picks stay in the client's zone while its endpoints
+     * have at least half of the average weight of the other zones. Blocks like {@link #endpoints}.
      *
      * @throws NoEndpointsException if there is none
      */
@@ -49,7 +50,7 @@ public final class Subscription implements AutoCloseable {
     public Endpoint pick() {
         Listing<Endpoint> list = listing();
         if (list.items().isEmpty()) {
-            throw new NoEndpointsException(feed.list.target, "service " + feed.list.target + " has no endpoints");
+            throw new NoEndpointsException(feed.target, "service " + feed.target + " has no endpoints");
         }
         Rotation current = rotation;
         if (current == null || current.list != list) {

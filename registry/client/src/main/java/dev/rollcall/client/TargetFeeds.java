@@ -1,6 +1,8 @@
 package dev.rollcall.client;
 
+import dev.rollcall.client.wire.EndpointCache;
 import dev.rollcall.client.wire.EventStream;
+import dev.rollcall.client.wire.FollowedList;
 import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.client.wire.ListFeed;
 import dev.rollcall.client.wire.Listing;
@@ -51,7 +53,7 @@ final class TargetFeeds {
                 .map(agent -> options.connect(agent, timeout))
                 .toList();
         this.agents = new EventStream.Agents(sources, firstList, options.silenceTimeout, options.maxBackoff);
-        this.settings = new FollowedList.Settings(agents.loop(), firstList, cache, options.log);
+        this.settings = new FollowedList.Settings(agents, cache, options.log);
         this.names = new Latest<>(workers);
         this.namesFeed = new ListFeed<>(
                 agents,
@@ -76,7 +78,7 @@ final class TargetFeeds {
 
     private synchronized void unsubscribe(TargetFeed feed, Runnable end) {
         end.run();
-        if (!feed.latest.hasListeners() && feed.lookupNanos == null && feeds.remove(feed.list.target, feed)) {
+        if (!feed.latest.hasListeners() && feed.lookupNanos == null && feeds.remove(feed.target, feed)) {
             feed.close(false);
         }
     }
@@ -98,7 +100,7 @@ final class TargetFeeds {
             evictFor(target);
         }
         return feeds.computeIfAbsent(
-                target, key -> new TargetFeed(key, agents, settings, workers, () -> observers.forEach(Runnable::run)));
+                target, key -> new TargetFeed(key, settings, workers, () -> observers.forEach(Runnable::run)));
     }
 
     /** Targets without endpoints go first, so that lookups of names that do not exist displace no service. */
@@ -108,7 +110,7 @@ final class TargetFeeds {
                 .min(Comparator.comparing(TargetFeed::hasEndpoints).thenComparing(feed -> feed.lookupNanos))
                 .orElseThrow(() -> new NoEndpointsException(
                         wanted, "cannot follow " + wanted + ": already following " + maxTargets + " services"));
-        feeds.remove(unused.list.target);
+        feeds.remove(unused.target);
         unused.close(true);
     }
 

@@ -4,6 +4,7 @@ import dev.rollcall.client.Health;
 import dev.rollcall.client.Instance;
 import dev.rollcall.client.Registration;
 import dev.rollcall.client.Rollcall;
+import dev.rollcall.client.wire.RegistrationInternal;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -93,7 +94,9 @@ final class AutoRegistration implements SmartLifecycle {
     /** A paused instance is also critical, which holds even if its agent loses the drain. */
     void setPaused(boolean pause) {
         paused = pause;
-        registration().ifPresent(current -> current.setDrained(pause, pause ? "paused by the application" : ""));
+        registration()
+                .map(RegistrationInternal.class::cast)
+                .ifPresent(current -> current.setDrained(pause, pause ? "paused by the application" : ""));
         reportReadiness();
     }
 

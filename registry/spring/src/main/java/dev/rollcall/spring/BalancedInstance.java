@@ -1,11 +1,11 @@
 package dev.rollcall.spring;
 
 import dev.rollcall.client.Endpoint;
+import dev.rollcall.client.balance.Retries;
+import dev.rollcall.client.balance.ServerHealth;
+import dev.rollcall.client.balance.ServiceHealth;
 import dev.rollcall.client.wire.ConnectProbe;
 import dev.rollcall.client.wire.Listing;
-import dev.rollcall.registry.balance.Retries;
-import dev.rollcall.registry.balance.ServerHealth;
-import dev.rollcall.registry.balance.ServiceHealth;
 import java.net.URI;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.ServiceInstance;

@@ -1,6 +1,6 @@
 package dev.rollcall.spring;
 
-import dev.rollcall.registry.balance.Retries;
+import dev.rollcall.client.balance.Retries;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.ServiceInstance;

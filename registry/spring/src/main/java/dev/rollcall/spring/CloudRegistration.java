@@ -1,5 +1,6 @@
 package dev.rollcall.spring;
 
+import dev.rollcall.client.wire.RegistrationInternal;
 import dev.rollcall.common.registration.AgentRegistration;
 import java.net.URI;
 import java.util.Map;
@@ -24,7 +25,7 @@ record CloudRegistration(AutoRegistration own) implements Registration {
                 own.local.service().address(),
                 () -> own.local.context().getEnvironment().getProperty("spring.cloud.client.ip-address", "localhost"));
         return EndpointInstance.uriHost(own.registration()
-                .map(registered -> registered.address())
+                .map(registered -> ((RegistrationInternal) registered).address())
                 .filter(address -> !address.isEmpty())
                 .orElse(expected.strip()));
     }

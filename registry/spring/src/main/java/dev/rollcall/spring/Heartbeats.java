@@ -1,6 +1,7 @@
 package dev.rollcall.spring;
 
 import dev.rollcall.client.Rollcall;
+import dev.rollcall.client.wire.ClientInternal;
 import dev.rollcall.client.wire.Daemons;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
@@ -36,7 +37,7 @@ final class Heartbeats implements SmartLifecycle {
 
     Heartbeats(Rollcall rollcall, ApplicationEventPublisher events) {
         this.events = events;
-        rollcall.onAnyChange(this::changed);
+        ((ClientInternal<?>) rollcall).onAnyChange(this::changed);
     }
 
     @Override

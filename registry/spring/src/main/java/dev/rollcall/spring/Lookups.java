@@ -3,6 +3,7 @@ package dev.rollcall.spring;
 import dev.rollcall.client.Endpoint;
 import dev.rollcall.client.NoEndpointsException;
 import dev.rollcall.client.Rollcall;
+import dev.rollcall.client.wire.ClientInternal;
 import dev.rollcall.client.wire.Listing;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,9 +21,12 @@ import org.springframework.cloud.client.ServiceInstance;
 record Lookups(Rollcall rollcall) {
     private static final Log LOG = LogFactory.getLog(Lookups.class);
 
+    @SuppressWarnings("unchecked") // a client has one type of endpoints
     CompletableFuture<Listing<Endpoint>> listing(String target) {
         try {
-            return rollcall.listing(target).exceptionally(failure -> new Listing<>(empty(target, failure)));
+            return ((ClientInternal<Endpoint>) rollcall)
+                    .listing(target)
+                    .exceptionally(failure -> new Listing<>(empty(target, failure)));
         } catch (IllegalArgumentException | NoEndpointsException refused) {
             return CompletableFuture.completedFuture(new Listing<>(empty(target, refused)));
         }

@@ -1,13 +1,13 @@
 package dev.rollcall.spring;
 
 import dev.rollcall.client.Endpoint;
+import dev.rollcall.client.balance.Placement;
+import dev.rollcall.client.balance.Retries;
+import dev.rollcall.client.balance.ServerSelection;
+import dev.rollcall.client.balance.ServiceHealth;
 import dev.rollcall.client.wire.ConnectProbe;
 import dev.rollcall.client.wire.Listing;
 import dev.rollcall.registry.balance.EjectionPolicy;
-import dev.rollcall.registry.balance.Placement;
-import dev.rollcall.registry.balance.Retries;
-import dev.rollcall.registry.balance.ServerSelection;
-import dev.rollcall.registry.balance.ServiceHealth;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,6 +2,7 @@ package dev.rollcall.spring;
 
 import dev.rollcall.client.Instance;
 import dev.rollcall.client.Rollcall;
+import dev.rollcall.client.wire.RegistrationInternal;
 import dev.rollcall.common.registration.AgentRegistration;
 import java.util.HashMap;
 import java.util.Locale;
@@ -64,6 +65,7 @@ final class RollcallServiceRegistry implements ServiceRegistry<Registration> {
             self.own().setPaused(drain);
         } else {
             find(given)
+                    .map(RegistrationInternal.class::cast)
                     .orElseThrow(() -> new IllegalStateException(key(given) + " is not registered"))
                     .setDrained(drain, "");
             var unused = drain ? drained.add(key(given)) : drained.remove(key(given));

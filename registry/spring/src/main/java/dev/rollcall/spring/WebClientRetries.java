@@ -1,6 +1,6 @@
 package dev.rollcall.spring;
 
-import dev.rollcall.registry.balance.Retries;
+import dev.rollcall.client.balance.Retries;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

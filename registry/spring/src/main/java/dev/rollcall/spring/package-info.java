@@ -5,8 +5,6 @@
  * servers and of Actuator.
  */
 @NullMarked
-@API(status = API.Status.INTERNAL)
 package dev.rollcall.spring;
 
-import org.apiguardian.api.API;
 import org.jspecify.annotations.NullMarked;

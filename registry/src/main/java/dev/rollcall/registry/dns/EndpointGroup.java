@@ -1,6 +1,6 @@
 package dev.rollcall.registry.dns;
 
-import dev.rollcall.registry.balance.TrafficShares;
+import dev.rollcall.client.balance.TrafficShares;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.WarmUp;

@@ -4,14 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.client.Endpoint;
+import dev.rollcall.client.Health;
+import dev.rollcall.client.Instance;
+import dev.rollcall.client.Registration;
+import dev.rollcall.client.Rollcall;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.resolver.HealthReport;
-import dev.rollcall.registry.resolver.RegistrationOptions;
-import dev.rollcall.registry.resolver.RollcallClient;
-import dev.rollcall.registry.resolver.RollcallOptions;
-import dev.rollcall.registry.resolver.ServiceEndpoint;
-import dev.rollcall.registry.resolver.ServiceRegistration;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -54,7 +53,7 @@ class SelfRegistrationIT {
     void commandsAndTheLibraryTakeAndShowRegisteredNames() throws Exception {
         start(CURRENT);
         try (RunningCommand run = run(CURRENT, NAME, "--service-id=W_1");
-                RollcallClient client = RollcallClient.create(RollcallOptions.of(endpoint))) {
+                Rollcall client = Rollcall.builder().agents(endpoint).build()) {
             await("instances ORDER_service.v2", "passing .* W_1");
             for (String command : List.of("services", "instances", "history", "agents")) {
                 await(command, NAME);
@@ -66,8 +65,8 @@ class SelfRegistrationIT {
                     "<#list services() as s>${s} ${service(s)[0].name} ${service(s)[0].registeredId}</#list>");
             await("template --once " + template, NAME + " " + NAME + " W_1");
             for (String name : List.of(NAME, Labels.of(NAME))) {
-                ServiceEndpoint found = firstEndpoint(client, name);
-                assertEquals(List.of(name, NAME, "W_1"), List.of(found.service(), found.name(), found.registeredId()));
+                Endpoint found = firstEndpoint(client, name);
+                assertEquals(List.of(NAME, "W_1"), List.of(found.service(), found.registeredId()));
             }
             await("drain " + NAME + "/w_1", "draining");
             await("doctor", NAME + " has no endpoint");
@@ -78,9 +77,9 @@ class SelfRegistrationIT {
             await("auth grant-service " + NAME + " --json --directory " + directory, "service-" + Labels.of(NAME));
             await("xds bootstrap envoy --service " + NAME, "\"order_service.v2\"");
 
-            ServiceRegistration library = client.register(options());
+            Registration library = client.register(options());
             await("set My_Lib/My_Lib-80 --weight 1", "weight 1");
-            library.report(HealthReport.warning("slow"));
+            library.report(Health.warning("slow"));
             await("instances My_Lib", "warning +z +1 ");
             assertEquals(1, firstEndpoint(client, "My_Lib").weight());
             end(run, NAME);
@@ -124,15 +123,15 @@ class SelfRegistrationIT {
         start(CURRENT);
         try (RunningCommand run = run(CURRENT, "new", checks);
                 RunningCommand released = run(release, "old", checks);
-                RollcallClient client = RollcallClient.create(RollcallOptions.of(endpoint))) {
-            ServiceRegistration library = client.register(options());
+                Rollcall client = Rollcall.builder().agents(endpoint).build()) {
+            Registration library = client.register(options());
             await("instances old", "passing");
             await("instances new", "passing");
             assertEquals(inConsul("old"), inConsul("new"));
             for (Path jar : List.of(release, CURRENT)) {
                 assertEquals(0, agent.terminate(), agent::log);
                 start(jar);
-                library.report(HealthReport.warning("at " + jar));
+                library.report(Health.warning("at " + jar));
                 await("checks My_Lib", Pattern.quote("at " + jar));
                 assertEquals(
                         Labels.ofInstance("My_Lib-80", "n1"),
@@ -160,15 +159,15 @@ class SelfRegistrationIT {
                 .split(",", -1));
     }
 
-    private static RegistrationOptions options() {
-        return RegistrationOptions.of("My_Lib", 80)
+    private static Instance options() {
+        return Instance.of("My_Lib", 80)
                 .withZone("z")
                 .withTtl(Duration.ofMinutes(1))
                 .withDrainDelay(Duration.ZERO);
     }
 
-    private static ServiceEndpoint firstEndpoint(RollcallClient client, String name) throws Exception {
-        CompletableFuture<ServiceEndpoint> first = new CompletableFuture<>();
+    private static Endpoint firstEndpoint(Rollcall client, String name) throws Exception {
+        CompletableFuture<Endpoint> first = new CompletableFuture<>();
         client.subscribe(name, endpoints -> endpoints.forEach(first::complete));
         return first.get(1, TimeUnit.MINUTES);
     }

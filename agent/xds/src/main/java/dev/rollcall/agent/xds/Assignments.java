@@ -8,7 +8,7 @@ import dev.rollcall.agent.xds.XdsProto.LbEndpoint;
 import dev.rollcall.agent.xds.XdsProto.Locality;
 import dev.rollcall.agent.xds.XdsProto.LocalityEndpoints;
 import dev.rollcall.agent.xds.XdsProto.Weight;
-import dev.rollcall.registry.balance.TrafficShares;
+import dev.rollcall.client.balance.TrafficShares;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.WarmUp;

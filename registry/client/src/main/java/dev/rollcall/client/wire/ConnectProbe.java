@@ -1,6 +1,6 @@
 package dev.rollcall.client.wire;
 
-import dev.rollcall.registry.balance.Retries;
+import dev.rollcall.client.balance.Retries;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

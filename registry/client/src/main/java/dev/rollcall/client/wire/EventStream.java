@@ -1,7 +1,6 @@
 package dev.rollcall.client.wire;
 
 import dev.rollcall.common.text.EventStreamParser;
-import dev.rollcall.common.text.Labels;
 import dev.rollcall.common.text.PlainText;
 import dev.rollcall.common.text.TargetText;
 import dev.rollcall.net.Backoff;
@@ -26,8 +25,10 @@ public final class EventStream {
     /** In place of a target, for the list of all services. */
     public static final String SERVICES = "";
 
+    public static final String CONTENT_TYPE = "text/event-stream";
+
     /** Sufficient for about 50,000 endpoints. */
-    public static final int MAX_EVENT_BYTES = 16 << 20;
+    private static final int MAX_EVENT_BYTES = 16 << 20;
 
     private static final Set<String> LIST_EVENTS = Set.of("endpoints", "services", "message");
     private static final long FIRST_BACKOFF_MS = 100;
@@ -75,12 +76,9 @@ public final class EventStream {
         /** The stream has ended, or could not be opened. */
         void failed(String reason);
 
-        /** The agent knows no targets, so the text is taken for a registered name. */
-        default void oldAgent() {}
-
         /** Returns the path and query of the stream. */
         default String path(String target) {
-            return EventStream.path(target);
+            return target.equals(SERVICES) ? "/v1/services" : TargetText.path(target) + "?standby=true";
         }
 
         /** Handles data of a stream that has had no list. Returns true if it has none, so that any data shows that it works. */
@@ -127,23 +125,18 @@ public final class EventStream {
     /** Continues at another agent. Call it on the loop. */
     void moveTo(int agent) {
         cancel();
-        open(agent, target);
+        open(agent);
     }
 
     public void close() {
         agents.loop.execute(this::cancel);
     }
 
-    private void open(int agent, String text) {
-        Attempt next = new Attempt(agent, text);
+    private void open(int agent) {
+        Attempt next = new Attempt(agent);
         attempt = next;
         after(agents.firstListTimeout.toMillis(), () -> next.fail("the agent has sent no list in time"));
-        next.cancel = agents.sources.get(agent).open(listener.path(text), next);
-    }
-
-    /** Returns the path and query of a stream. Agents before 0.4.0 ignore the request for the standby. */
-    public static String path(String target) {
-        return target.equals(SERVICES) ? "/v1/services" : TargetText.path(target) + "?standby=true";
+        next.cancel = agents.sources.get(agent).open(listener.path(target), next);
     }
 
     private void cancel() {
@@ -168,15 +161,13 @@ public final class EventStream {
     /** One request. It ignores its response once it is not the current attempt. */
     private final class Attempt implements Sink {
         private final int agent;
-        private final String text;
         private final EventStreamParser parser = new EventStreamParser(MAX_EVENT_BYTES, this::handle);
         private Runnable cancel = () -> {};
         private boolean hasList;
         private volatile int status;
 
-        Attempt(int agent, String text) {
+        Attempt(int agent) {
             this.agent = agent;
-            this.text = text;
         }
 
         @Override
@@ -230,15 +221,10 @@ public final class EventStream {
                 return;
             }
             cancel();
-            if (TargetText.needsLabel(reason) && TargetText.maySelect(text)) {
-                open(agent, Labels.of(text));
-                listener.oldAgent();
-            } else {
-                after(
-                        Math.max(backoff.nextDelayMs(), listener.minDelayMs(status, reason)),
-                        () -> open((agent + 1) % agents.sources.size(), target));
-                listener.failed(reason);
-            }
+            after(
+                    Math.max(backoff.nextDelayMs(), listener.minDelayMs(status, reason)),
+                    () -> open((agent + 1) % agents.sources.size()));
+            listener.failed(reason);
         }
     }
 }

@@ -55,7 +55,7 @@ public final class HeldConnection implements EventStream.Listener {
         return true;
     }
 
-    /** Status 404 is that of an agent before 0.4.0, or of one that has lost the instance. */
+    /** Status 404 is that of an agent that has lost the instance. */
     @Override
     public long minDelayMs(int status, String reason) {
         boolean refused = status >= 300 && status < 500;

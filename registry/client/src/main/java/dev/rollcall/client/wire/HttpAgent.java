@@ -12,6 +12,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.nio.channels.UnresolvedAddressException;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
@@ -34,7 +35,6 @@ import org.jspecify.annotations.Nullable;
 public final class HttpAgent implements EventStream.Source {
     private static final String HTTPS = "https://";
     private static final int DEFAULT_PORT = 2379;
-    private static final String EVENT_STREAM = "text/event-stream";
 
     private final Authority address;
     private final @Nullable PemFiles tls;
@@ -47,7 +47,27 @@ public final class HttpAgent implements EventStream.Source {
     private String loadedFiles = "";
 
     /** A status with the agent's explanation, or else the beginning of the body. */
-    public record Response(int status, String text) {}
+    public record Response(int status, String text) {
+        static final int MAX_TEXT_BYTES = 8_192;
+
+        public static Response of(int status, byte[] body) {
+            String text = new String(body, 0, Math.min(body.length, MAX_TEXT_BYTES), StandardCharsets.UTF_8);
+            try {
+                return new Response(status, JsonMap.parse(text).text("detail", text));
+            } catch (IllegalArgumentException | ClassCastException noProblem) {
+                return new Response(status, text.strip());
+            }
+        }
+
+        /** Says for the user why this response to the request for an event stream has ended. */
+        public String whyStreamEnded() {
+            return switch (status) {
+                case 200 -> text.isEmpty() ? "the stream has ended" : "it sends no events, so it is no agent";
+                case 401, 403 -> "status " + status + ": set a token that may read the service";
+                default -> "status " + status + ": " + PlainText.escape(text);
+            };
+        }
+    }
 
     /** @param timeout time from the start of a request until its response begins */
     public HttpAgent(Authority address, @Nullable PemFiles tls, @Nullable String token, Duration timeout) {
@@ -101,19 +121,11 @@ public final class HttpAgent implements EventStream.Source {
     @Override
     public Runnable open(String path, EventStream.Sink sink) {
         CompletableFuture<Response> call =
-                start(HttpRequest.newBuilder().header("Accept", EVENT_STREAM), path, sink::received);
+                start(HttpRequest.newBuilder().header("Accept", EventStream.CONTENT_TYPE), path, sink::received);
         var unused = call.whenComplete((response, failure) -> sink.ended(
-                "agent " + address + ": " + (failure == null ? whyEnded(response) : reason(failure)),
+                "agent " + address + ": " + (failure == null ? response.whyStreamEnded() : reason(failure)),
                 failure == null ? response.status : 0));
         return () -> call.cancel(false);
-    }
-
-    private static String whyEnded(Response response) {
-        return switch (response.status) {
-            case 200 -> response.text.isEmpty() ? "the stream has ended" : "it sends no events, so it is no agent";
-            case 401, 403 -> "status " + response.status + ": set a token that may read the service";
-            default -> "status " + response.status + ": " + PlainText.escape(response.text);
-        };
     }
 
     /** Says for the user why a request has failed. The JDK's exceptions often have no message. */
@@ -217,7 +229,7 @@ public final class HttpAgent implements EventStream.Source {
             @Nullable Function<byte[], CompletableFuture<?>> events,
             CompletableFuture<Response> result) {
         boolean isStream = head.statusCode() == 200
-                && head.headers().firstValue("Content-Type").orElse("").startsWith(EVENT_STREAM);
+                && head.headers().firstValue("Content-Type").orElse("").startsWith(EventStream.CONTENT_TYPE);
         return HttpResponse.BodySubscribers.fromSubscriber(
                 new ResponseBody(head.statusCode(), isStream ? events : null, result));
     }

@@ -1,6 +1,6 @@
 package dev.rollcall.client.wire;
 
-import dev.rollcall.registry.balance.Placement;
+import dev.rollcall.client.balance.Placement;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,11 +19,6 @@ public record Listing<T>(List<T> items, List<T> standby, Set<String> otherSites)
     /** Creates a listing of this site alone. */
     public Listing(List<T> items) {
         this(items, List.of(), Set.of());
-    }
-
-    /** Returns a listing with both lists converted. */
-    public <R> Listing<R> map(Function<List<T>, List<R>> convert) {
-        return new Listing<>(convert.apply(items), convert.apply(standby), otherSites);
     }
 
     /** Returns the items, followed by the standby. */

@@ -128,7 +128,8 @@ public record PemFiles(
         return value.toByteArray();
     }
 
-    private static String read(@Nullable Path file) throws GeneralSecurityException {
+    /** Returns the text of a file in any encoding; empty without a file. */
+    public static String read(@Nullable Path file) throws GeneralSecurityException {
         try {
             return file == null
                     ? ""

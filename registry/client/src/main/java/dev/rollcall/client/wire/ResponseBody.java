@@ -3,7 +3,6 @@ package dev.rollcall.client.wire;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
@@ -12,8 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Passes the body of a response to an event stream as fast as that reads it. Of any other body, it keeps the beginning. */
 final class ResponseBody implements Flow.Subscriber<List<ByteBuffer>> {
-    private static final int MAX_TEXT_BYTES = 8_192;
-
     private final int status;
     private final @Nullable Function<byte[], CompletableFuture<?>> events;
     private final CompletableFuture<HttpAgent.Response> result;
@@ -48,7 +45,7 @@ final class ResponseBody implements Flow.Subscriber<List<ByteBuffer>> {
         if (events != null) {
             var unused = events.apply(bytes.array()).thenRun(readOn);
         } else {
-            text.write(bytes.array(), 0, Math.min(bytes.capacity(), MAX_TEXT_BYTES - text.size()));
+            text.write(bytes.array(), 0, Math.min(bytes.capacity(), HttpAgent.Response.MAX_TEXT_BYTES - text.size()));
             readOn.run();
         }
     }
@@ -60,14 +57,6 @@ final class ResponseBody implements Flow.Subscriber<List<ByteBuffer>> {
 
     @Override
     public void onComplete() {
-        result.complete(new HttpAgent.Response(status, detail(text.toString(StandardCharsets.UTF_8))));
-    }
-
-    private static String detail(String body) {
-        try {
-            return JsonMap.parse(body).text("detail", body);
-        } catch (IllegalArgumentException | ClassCastException noProblem) {
-            return body.strip();
-        }
+        result.complete(HttpAgent.Response.of(status, text.toByteArray()));
     }
 }

@@ -1,7 +1,5 @@
-/** Requests, heartbeats and event streams to agents: the part that the client shares with {@code rollcall run} and {@code template}. */
+/** Requests, heartbeats, event streams and lists: what the client shares with the resolver, the starter and commands. Internal. */
 @NullMarked
-@API(status = API.Status.INTERNAL)
 package dev.rollcall.client.wire;
 
-import org.apiguardian.api.API;
 import org.jspecify.annotations.NullMarked;

@@ -37,10 +37,4 @@ public record EjectionPolicy(int connectFailures, int responseFailures, Duration
                     "ejection times must be 1 ms to 1 day, the minimum first: " + minTime + ", " + maxTime);
         }
     }
-
-    /** Returns the duration of an ejection; the first one has number 1. */
-    long nanos(int number) {
-        long doubled = minTime.toNanos() << Math.min(number - 1, 16);
-        return Math.min(maxTime.toNanos(), doubled);
-    }
 }

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.resolver;
 
-import dev.rollcall.registry.balance.ServerHealth;
-import dev.rollcall.registry.balance.ServerSelection;
+import dev.rollcall.client.balance.ServerHealth;
+import dev.rollcall.client.balance.ServerSelection;
 import io.netty.channel.ConnectTimeoutException;
 import io.vertx.core.http.ConnectionPoolTooBusyException;
 import io.vertx.core.http.HttpClosedException;

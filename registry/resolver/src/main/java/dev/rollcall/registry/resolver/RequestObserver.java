@@ -10,17 +10,7 @@ public interface RequestObserver {
     RequestObserver NONE = new RequestObserver() {};
 
     /** The complete response was received, with any status code. */
-    default void responded(ServiceEndpoint server) {
-        answered(server);
-    }
-
-    /**
-     * Called instead of {@link #responded} if that is not overridden.
-     *
-     * @deprecated override {@link #responded}
-     */
-    @Deprecated(since = "0.2.0")
-    default void answered(ServiceEndpoint server) {}
+    default void responded(ServiceEndpoint server) {}
 
     /**
      * The request failed before the response was complete.

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.client.balance.Retries;
+import dev.rollcall.client.balance.ServiceHealth;
 import dev.rollcall.client.wire.ConnectProbe;
-import dev.rollcall.registry.balance.Retries;
-import dev.rollcall.registry.balance.ServiceHealth;
 import io.netty.channel.ConnectTimeoutException;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpClient;

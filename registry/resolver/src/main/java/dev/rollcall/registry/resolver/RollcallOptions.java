@@ -1,7 +1,5 @@
 package dev.rollcall.registry.resolver;
 
-import dev.rollcall.client.Rollcall;
-import dev.rollcall.client.RollcallBuilder;
 import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.client.wire.PemFiles;
 import dev.rollcall.net.Authority;
@@ -17,7 +15,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Agents, timeouts and limits of a {@link RollcallResolver} or a {@link RollcallClient}. Immutable: each {@code with} method returns a copy. */
+/** Agents, timeouts and limits of a {@link RollcallResolver}. Immutable: each {@code with} method returns a copy. */
 public final class RollcallOptions {
 
     private static final String HTTPS = "https://";
@@ -40,25 +38,6 @@ public final class RollcallOptions {
     private @Nullable String token;
 
     private RollcallOptions() {}
-
-    /**
-     * Creates options for agents without TLS.
-     *
-     * @deprecated use {@link #of} and the {@code with} methods
-     */
-    @Deprecated(since = "0.2.0")
-    public RollcallOptions(
-            List<HostAndPort> agents,
-            Duration firstListTimeout,
-            Duration silenceTimeout,
-            Duration maxBackoff,
-            int maxServices) {
-        this.agents = of(agents.stream().map(RollcallOptions::authority).toArray(String[]::new)).agents;
-        this.firstListTimeout = requirePositive("firstListTimeout", firstListTimeout);
-        this.silenceTimeout = requirePositive("silenceTimeout", silenceTimeout);
-        this.maxBackoff = requirePositive("maxBackoff", maxBackoff);
-        this.maxServices = requireServices(maxServices);
-    }
 
     /**
      * Returns options with default limits, without a zone and a cache.
@@ -104,7 +83,7 @@ public final class RollcallOptions {
         return with(copy -> copy.tls = new PemFiles(files.ca(), certificate, key));
     }
 
-    /** Sets the token for registrations and lookups in a cluster with authentication. Surrounding white space is ignored. */
+    /** Sets the token for lookups in a cluster with authentication. Surrounding white space is ignored. */
     public RollcallOptions withToken(String text) {
         return with(copy -> copy.token = HttpAgent.parseToken(text));
     }
@@ -144,7 +123,7 @@ public final class RollcallOptions {
         return with(copy -> copy.maxServices = requireServices(services));
     }
 
-    /** Sets the zone of this process, whose endpoints a resolver prefers, and which its instances get; empty for none. */
+    /** Sets the zone of this process, whose endpoints the resolver prefers; empty for none. */
     public RollcallOptions withZone(String name) {
         return with(copy -> copy.zone = name);
     }
@@ -185,26 +164,6 @@ public final class RollcallOptions {
         return agents.stream()
                 .map(agent -> HostAndPort.create(bracketed(agent.host()), agent.port()))
                 .toList();
-    }
-
-    RollcallBuilder toBuilder() {
-        String scheme = tls == null ? "" : HTTPS;
-        RollcallBuilder builder = Rollcall.builder()
-                .agents(agents.stream().map(agent -> scheme + agent).toArray(String[]::new))
-                .zone(zone)
-                .firstListTimeout(firstListTimeout)
-                .silenceTimeout(silenceTimeout)
-                .maxBackoff(maxBackoff)
-                .maxTargets(maxServices)
-                .cacheDirectory(cacheDirectory)
-                .cacheMaxAge(cacheMaxAge);
-        if (tls != null && tls.ca() != null) {
-            builder.caFile(tls.ca());
-        }
-        if (tls != null && tls.certificate() != null && tls.key() != null) {
-            builder.certificate(tls.certificate(), tls.key());
-        }
-        return token == null ? builder : builder.token(token);
     }
 
     List<Authority> agentAddresses() {
@@ -292,10 +251,6 @@ public final class RollcallOptions {
                 cacheDirectory,
                 cacheMaxAge,
                 observer);
-    }
-
-    private static String authority(HostAndPort agent) {
-        return bracketed(agent.host()) + (agent.port() < 0 ? "" : ":" + agent.port());
     }
 
     static String bracketed(String host) {

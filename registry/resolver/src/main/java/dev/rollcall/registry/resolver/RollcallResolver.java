@@ -1,18 +1,22 @@
 package dev.rollcall.registry.resolver;
 
-import dev.rollcall.client.EndpointCache;
-import dev.rollcall.client.FollowedList;
+import dev.rollcall.client.wire.EndpointCache;
+import dev.rollcall.client.wire.EventStream;
+import dev.rollcall.client.wire.FollowedList;
 import dev.rollcall.common.text.TargetText;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientBuilder;
 import io.vertx.core.http.HttpClientConnection;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpConnectOptions;
+import io.vertx.core.http.HttpVersion;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.AddressResolver;
@@ -22,8 +26,11 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>The first request for a service opens an event stream to an agent and waits for the first endpoint list. Each list
- * that the agent sends later takes effect with the next request. All streams share one HTTP/2 connection. If an agent
+ * that the agent sends later takes effect with the next request. The streams to an agent share one HTTP/2 connection. If an agent
  * fails, the resolver connects to the next one and uses the last lists until new ones arrive. Errors never replace a
  * list, and the restart of an agent never empties one.
  *
@@ -55,13 +62,14 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
     /** Vert.x also counts the requests whose connection is being opened, so a smaller queue would refuse a burst. */
     private static final int WAIT_QUEUE_PER_SERVER = POOL_SIZE_PER_SERVER;
 
-    // What the feeds share.
+    // What the feeds and the sources share.
     final Vertx vertx;
     final RollcallOptions options;
-    final AgentConnection link;
     final FollowedList.Settings settings;
 
     private final Context context;
+    private final HttpClientAgent agentClient;
+    private final List<Http2Source> sources;
     private final EndpointBalancer balancer;
     private final @Nullable EndpointCache cache;
     private final Map<String, ServiceFeed> feeds = new ConcurrentHashMap<>();
@@ -76,13 +84,19 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         Path directory = options.cacheDirectory();
         System.Logger log = new Slf4jLogger(ServiceFeed.class);
         this.cache = directory == null ? null : new EndpointCache(directory, options.cacheMaxAge(), log);
-        this.settings = new FollowedList.Settings(
-                task -> context.runOnContext(v -> task.run()), options.firstListTimeout(), cache, log);
-        this.link = new AgentConnection(
-                vertx,
-                options,
-                connection -> feeds.values().forEach(feed -> feed.stream.open(connection)),
-                () -> feeds.values().forEach(feed -> feed.stream.disconnected()));
+        this.agentClient = vertx.createHttpClient(new HttpClientOptions()
+                .setProtocolVersion(HttpVersion.HTTP_2)
+                .setHttp2ClearTextUpgrade(false)
+                .setConnectTimeout(Http2Source.CONNECT_TIMEOUT_MS)
+                .setIdleTimeoutUnit(TimeUnit.MILLISECONDS)
+                .setReadIdleTimeout((int)
+                        Math.min(Integer.MAX_VALUE, options.silenceTimeout().toMillis())));
+        this.sources = options.agentAddresses().stream()
+                .map(agent -> new Http2Source(this, agent))
+                .toList();
+        var agents = new EventStream.Agents(
+                sources, options.firstListTimeout(), options.silenceTimeout(), options.maxBackoff());
+        this.settings = new FollowedList.Settings(agents, cache, log);
     }
 
     /**
@@ -170,9 +184,12 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         context.runOnContext(v -> {
             feeds.values().forEach(feed -> feed.close(false));
             feeds.clear();
-            Future<Void> written =
-                    cache == null ? Future.succeededFuture() : Future.fromCompletionStage(cache.written(), context);
-            Future.join(link.close(), written).<Void>mapEmpty().onComplete(done);
+            // The lists end on their loop. After that, none is saved and no stream reports the closed connection.
+            CompletableFuture<Void> ended =
+                    CompletableFuture.runAsync(() -> {}, settings.agents().loop());
+            Future.fromCompletionStage(cache == null ? ended : ended.thenCompose(none -> cache.written()), context)
+                    .eventually(agentClient::close)
+                    .onComplete(done);
         });
         return done.future();
     }
@@ -194,37 +211,46 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
     }
 
     private void start() {
-        link.connect();
+        // The first request then does not wait for the handshake.
+        sources.get(0).connect();
         if (cache != null) {
-            Runnable touch = () -> cache.touch(feeds.values().stream().map(feed -> feed.list));
-            repeatUntilClosed(cache.touchPeriodMs(), touch);
+            vertx.setPeriodic(cache.touchPeriodMs(), timer -> {
+                if (closed) {
+                    vertx.cancelTimer(timer);
+                } else {
+                    cache.touch(feeds.values().stream().map(feed -> feed.list));
+                }
+            });
         }
-        long shortestMs = Math.min(
-                options.silenceTimeout().toMillis(), options.firstListTimeout().toMillis());
-        repeatUntilClosed(Math.max(1, shortestMs / 4), this::dropSilentConnection);
     }
 
-    private void repeatUntilClosed(long periodMs, Runnable task) {
-        vertx.setPeriodic(periodMs, timer -> {
-            if (closed) {
-                vertx.cancelTimer(timer);
-            } else {
-                task.run();
-            }
-        });
+    /** Runs a task in the resolver's context, unless Vert.x is closed. */
+    void execute(Runnable task) {
+        try {
+            context.runOnContext(v -> task.run());
+        } catch (RejectedExecutionException vertxClosed) {
+            endStreams();
+        }
+    }
+
+    /** Opens a connection to an agent. */
+    Future<HttpClientConnection> connect(HttpConnectOptions agent) {
+        try {
+            return agentClient.connect(agent);
+        } catch (IllegalStateException clientClosed) {
+            endStreams();
+            return Future.failedFuture(clientClosed);
+        }
+    }
+
+    /** Handles the end of the verticle or Vert.x instance that owns the resolver. The streams have a thread of their own, and would retry. */
+    private void endStreams() {
+        feeds.values().forEach(feed -> feed.list.close(false));
     }
 
     ServiceTraffic traffic(String service) {
         ServiceFeed feed = feeds.get(TargetText.key(service));
         return feed != null ? feed.traffic : new ServiceTraffic(options.ejection());
-    }
-
-    private void dropSilentConnection() {
-        HttpClientConnection connection = link.connection();
-        long now = System.nanoTime();
-        if (connection != null && feeds.values().stream().anyMatch(feed -> feed.stream.isSilent(now))) {
-            link.disconnect(connection, "no data received within the timeout");
-        }
     }
 
     private ServiceFeed feed(String service) {
@@ -246,7 +272,7 @@ public final class RollcallResolver implements AddressResolver<ServiceAddress> {
         }
         ServiceFeed feed = new ServiceFeed(service, this, listeners);
         feeds.put(service, feed);
-        context.runOnContext(v -> feed.start(link.connection()));
+        context.runOnContext(v -> feed.start());
         return feed;
     }
 

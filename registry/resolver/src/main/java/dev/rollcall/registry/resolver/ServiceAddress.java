@@ -14,18 +14,13 @@ public record ServiceAddress(String name) implements Address {
 
     /** Validates the name. */
     public ServiceAddress {
-        try {
-            Labels.requireName("service name", TargetText.withoutParameters(name));
-        } catch (IllegalArgumentException e) {
-            throw invalid(String.valueOf(e.getMessage()));
-        }
+        Labels.requireName("service name", TargetText.withoutParameters(name));
     }
 
     /**
      * Returns the address of a service.
      *
-     * @throws IllegalArgumentException if the name is not valid; {@code InvalidServiceException} if the application
-     *     has the artifact {@code rollcall-registry}
+     * @throws IllegalArgumentException if the name is not valid
      */
     public static ServiceAddress of(String name) {
         return new ServiceAddress(name);
@@ -39,17 +34,5 @@ public record ServiceAddress(String name) implements Address {
     @Override
     public String toString() {
         return "service " + name;
-    }
-
-    /** Programs that were written against a release catch an exception of {@code rollcall-registry}. */
-    private static RuntimeException invalid(String message) {
-        try {
-            return Class.forName("dev.rollcall.registry.model.InvalidServiceException")
-                    .asSubclass(RuntimeException.class)
-                    .getConstructor(String.class)
-                    .newInstance(message);
-        } catch (ReflectiveOperationException withoutRegistry) {
-            return new IllegalArgumentException(message);
-        }
     }
 }

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.resolver;
 
-import dev.rollcall.registry.balance.Retries;
+import dev.rollcall.client.balance.Retries;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientBuilder;

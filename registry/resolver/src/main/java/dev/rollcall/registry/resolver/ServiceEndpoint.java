@@ -1,6 +1,6 @@
 package dev.rollcall.registry.resolver;
 
-import dev.rollcall.client.Endpoint;
+import dev.rollcall.client.wire.EndpointFactory;
 import dev.rollcall.common.text.HostNames;
 import dev.rollcall.common.text.TargetText;
 import io.netty.util.NetUtil;
@@ -63,27 +63,13 @@ public record ServiceEndpoint(
         this(service, id, address, port, status, zone, tags, meta, weight, service, id, "");
     }
 
-    static List<ServiceEndpoint> of(String target, List<Endpoint> list) {
-        return list.stream().map(endpoint -> of(target, endpoint)).toList();
-    }
-
-    private static ServiceEndpoint of(String target, Endpoint e) {
-        // The load balancer finds the feed by this text.
-        String service =
-                HostNames.isLabel(target) || !TargetText.key(e.service()).equals(target) ? target : e.service();
-        return new ServiceEndpoint(
-                service,
-                e.id(),
-                e.address(),
-                e.port(),
-                e.status(),
-                e.zone(),
-                e.tags(),
-                e.meta(),
-                e.weight(),
-                e.service(),
-                e.registeredId(),
-                e.site());
+    static EndpointFactory<ServiceEndpoint> factory(String target) {
+        return (name, id, registeredId, address, port, status, zone, tags, meta, weight, site) -> {
+            // The load balancer finds the feed by this text.
+            String service = HostNames.isLabel(target) || !TargetText.key(name).equals(target) ? target : name;
+            return new ServiceEndpoint(
+                    service, id, address, port, status, zone, tags, meta, weight, name, registeredId, site);
+        };
     }
 
     /** Whether a connection to this remote address is one to the endpoint. */

@@ -1,25 +1,22 @@
 package dev.rollcall.registry.resolver;
 
-import dev.rollcall.client.Endpoint;
-import dev.rollcall.client.FollowedList;
+import dev.rollcall.client.wire.FollowedList;
 import dev.rollcall.client.wire.Listing;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.http.HttpClientConnection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The endpoint list of one service with its event stream, its waiting requests and the outcomes of its traffic.
+ * The endpoint list of one service with its waiting requests and the outcomes of its traffic.
  *
  * <p>The list may be read from any thread; changes are confined to the resolver's context.
  */
 final class ServiceFeed {
     final String service;
-    final FollowedList list;
-    final ServiceStream stream;
+    final FollowedList<ServiceEndpoint> list;
     final ServiceTraffic traffic;
 
     private final RollcallResolver resolver;
@@ -45,17 +42,18 @@ final class ServiceFeed {
         this.service = service;
         this.resolver = resolver;
         this.listeners = listeners;
-        this.list = new FollowedList(service, resolver.settings, this::publish);
-        this.stream = new ServiceStream(service, resolver, list);
+        this.list = new FollowedList<>(
+                service,
+                resolver.settings,
+                ServiceEndpoint.factory(service),
+                listing -> resolver.execute(() -> publish(listing)));
         this.traffic = new ServiceTraffic(resolver.options.ejection());
     }
 
-    /** Opens the stream if there is a connection, and reads the cache. */
-    void start(@Nullable HttpClientConnection connection) {
-        if (connection != null) {
-            stream.open(connection);
+    void start() {
+        if (!closed) {
+            list.start();
         }
-        list.start();
     }
 
     /** Returns the current list, which is the same object until the content changes; null before the first list. */
@@ -116,14 +114,15 @@ final class ServiceFeed {
     /** Closes the stream and fails pending requests. */
     void close(boolean evicted) {
         closed = true;
-        stream.close();
         list.close(evicted);
         listeners.forEach(listener -> listener.closed(this));
         waiting.forEach(promise -> promise.tryFail(closedException()));
     }
 
-    private void publish(Listing<Endpoint> changed) {
-        Listing<ServiceEndpoint> listing = changed.map(part -> ServiceEndpoint.of(service, part));
+    private void publish(Listing<ServiceEndpoint> listing) {
+        if (closed) {
+            return;
+        }
         List<ServiceEndpoint> endpoints = listing.items();
         // In this order, so that no load balancer takes a new server of the standby for an endpoint.
         traffic.replace(listing);

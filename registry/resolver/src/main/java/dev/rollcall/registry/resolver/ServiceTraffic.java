@@ -1,11 +1,11 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.client.balance.Placement;
+import dev.rollcall.client.balance.ServerHealth;
+import dev.rollcall.client.balance.ServiceHealth;
 import dev.rollcall.client.wire.ConnectProbe;
 import dev.rollcall.client.wire.Listing;
 import dev.rollcall.registry.balance.EjectionPolicy;
-import dev.rollcall.registry.balance.Placement;
-import dev.rollcall.registry.balance.ServerHealth;
-import dev.rollcall.registry.balance.ServiceHealth;
 import io.vertx.core.net.SocketAddress;
 import java.util.List;
 import java.util.Map;

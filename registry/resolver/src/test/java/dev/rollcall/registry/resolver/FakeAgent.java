@@ -30,10 +30,14 @@ final class FakeAgent {
     private final Map<String, String> lastEvents = new ConcurrentHashMap<>();
     private final Map<String, List<HttpServerResponse>> streams = new ConcurrentHashMap<>();
     private final Set<HttpConnection> connections = ConcurrentHashMap.newKeySet();
+    private final Set<HttpConnection> ignored = ConcurrentHashMap.newKeySet();
     private final AtomicInteger index = new AtomicInteger();
 
     /** Number of streams opened so far. */
     final AtomicInteger opened = new AtomicInteger();
+
+    /** Number of responses with another status than 200. */
+    final AtomicInteger refused = new AtomicInteger();
 
     /** Status of further responses. */
     volatile int status = 200;
@@ -111,6 +115,11 @@ final class FakeAgent {
         openStreams(service).forEach(stream -> stream.write(text));
     }
 
+    /** Leaves further requests on the open connections without a response. */
+    void ignoreOpenConnections() {
+        ignored.addAll(connections);
+    }
+
     /** Closes all connections and rejects new ones. */
     void stop() throws Exception {
         server.close().await(10, TimeUnit.SECONDS);
@@ -150,7 +159,11 @@ final class FakeAgent {
     }
 
     private void respond(HttpServerRequest request) {
+        if (ignored.contains(request.connection())) {
+            return;
+        }
         if (status != 200) {
+            refused.incrementAndGet();
             request.response().setStatusCode(status).end();
             return;
         }

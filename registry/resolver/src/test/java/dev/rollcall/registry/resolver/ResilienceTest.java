@@ -181,7 +181,8 @@ class ResilienceTest {
                 serving("west", 201).put("site", "west"));
         int firstStatus = send(HttpMethod.GET);
         assertEquals(Set.of(200, 201), Set.of(firstStatus, send(HttpMethod.GET)));
-        try (Rollcall rollcall = options.toBuilder().build()) {
+        try (Rollcall rollcall =
+                Rollcall.builder().agents(agent.address()).zone(options.zone()).build()) {
             Subscription orders = rollcall.subscribe("orders");
             String firstId = orders.pick().id();
             assertEquals(Set.of("here", "west"), Set.of(firstId, orders.pick().id()));
@@ -191,7 +192,8 @@ class ResilienceTest {
     @Test
     void aSubscriptionKeepsTheStandbyApart() {
         publishWithStandby(dead("a"));
-        try (Rollcall rollcall = options.toBuilder().build()) {
+        try (Rollcall rollcall =
+                Rollcall.builder().agents(agent.address()).zone(options.zone()).build()) {
             Subscription orders = rollcall.subscribe("orders");
             assertEquals("west", orders.standby().get(0).id());
             assertEquals(1, orders.endpoints().size());

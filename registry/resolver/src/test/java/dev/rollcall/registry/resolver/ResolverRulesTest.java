@@ -24,7 +24,6 @@ class ResolverRulesTest {
                     "io.vertx.core..",
                     "io.netty..",
                     "org.slf4j..",
-                    "org.apiguardian.api",
                     "org.jspecify..",
                     "java..");
 
@@ -36,12 +35,4 @@ class ResolverRulesTest {
             .should()
             .dependOnClassesThat()
             .belongToAnyOf(RollcallMetrics.class);
-
-    @ArchTest
-    static final ArchRule BALANCING_IS_PURE = classes()
-            .that()
-            .resideInAPackage("..registry.balance..")
-            .should()
-            .onlyDependOnClassesThat()
-            .resideInAnyPackage("..registry.balance..", "org.apiguardian.api", "org.jspecify..", "java..");
 }

@@ -10,6 +10,7 @@ import dev.rollcall.registry.balance.EjectionPolicy;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.FreePorts;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -560,6 +561,54 @@ class RollcallResolverTest {
         resolver.close().await(10, TimeUnit.SECONDS);
         until(() -> agent.connections() == 0);
         assertThrows(NoEndpointsException.class, () -> await(resolver.endpoints("orders")));
+    }
+
+    @Test
+    void streamsEndWithTheVerticle() throws Exception {
+        agent.publish("orders", endpoint("a", a));
+        String verticle = await(vertx.deployVerticle(context -> resolver(agent).endpoints("orders")));
+        await(vertx.undeploy(verticle));
+        until(() -> agent.connections() == 0);
+        until(() -> Thread.getAllStackTraces().keySet().stream()
+                .noneMatch(thread -> thread.getName().equals("rollcall-streams")));
+    }
+
+    @Test
+    void waitingRequestsContinueInTheContextOfTheResolver() throws Exception {
+        agent.publish("orders", endpoint("a", a));
+        Future<Boolean> inContext = Future.future(result -> vertx.runOnContext(v -> {
+            Context own = vertx.getOrCreateContext();
+            resolver(agent)
+                    .endpoints("orders")
+                    .map(list -> own.equals(Vertx.currentContext()))
+                    .onComplete(result);
+        }));
+        assertTrue(await(inContext));
+    }
+
+    @Test
+    void replacesAConnectionThatCarriesNoResponse() throws Exception {
+        agent.publish("orders", endpoint("a", a));
+        agent.publish("payments", endpoint("b", b));
+        RollcallResolver resolver = create(options(agent).withFirstListTimeout(Duration.ofMillis(500)));
+        Await.until("the first list", () -> onlyId(resolver).equals("a"));
+        agent.ignoreOpenConnections();
+        until(() -> await(resolver.endpoints("payments").otherwise(List.of())).size() == 1);
+        until(() -> agent.connections() == 1 && agent.streams("orders") == 1);
+    }
+
+    @Test
+    void refusedStreamLeavesTheOthersOpen() throws Exception {
+        agent.publish("orders", endpoint("a", a));
+        agent.publish("payments", endpoint("b", b));
+        RollcallResolver resolver = resolver(agent);
+        assertEquals("a", onlyId(resolver));
+        agent.status = 403;
+        Future<List<ServiceEndpoint>> payments = resolver.endpoints("payments");
+        until(() -> agent.refused.get() > 1);
+        agent.status = 200;
+        assertEquals(1, await(payments).size());
+        assertEquals(2, agent.opened.get());
     }
 
     private RollcallResolver resolver(FakeAgent... agents) {

@@ -7,9 +7,8 @@ import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.TestCluster;
+import dev.rollcall.client.Rollcall;
 import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.resolver.RollcallClient;
-import dev.rollcall.registry.resolver.RollcallOptions;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -38,7 +37,7 @@ final class Host implements AutoCloseable {
     final AgentProcess agent;
     final int port;
     final int dnsPort = TestCluster.ports(1).get(0);
-    final RollcallClient library;
+    final Rollcall library;
 
     /** The site that has the instances; empty for that of the agent. */
     String linkedSite = "";
@@ -52,7 +51,7 @@ final class Host implements AutoCloseable {
         this.directory = parent.resolve("files-" + agent);
         this.agent = agent;
         this.port = port;
-        this.library = RollcallClient.create(RollcallOptions.of("127.0.0.1:" + port));
+        this.library = Rollcall.builder().agents("127.0.0.1:" + port).build();
         agent.withArguments(
                 "--dns-listen=127.0.0.1:" + dnsPort,
                 "--services-file=" + Files.createDirectories(directory.resolve("services")),

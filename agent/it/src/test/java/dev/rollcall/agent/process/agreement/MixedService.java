@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.RunningCommand;
+import dev.rollcall.client.Endpoint;
 import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.resolver.ServiceEndpoint;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,8 +29,7 @@ record MixedService(Host east, Host west) {
         refused(west, "services --site=east", "is unknown");
         AtomicReference<List<String>> sites = new AtomicReference<>();
         east.library.subscribe(
-                "mixed",
-                list -> sites.set(list.stream().map(ServiceEndpoint::site).toList()));
+                "mixed", list -> sites.set(list.stream().map(Endpoint::site).toList()));
         Path template = Files.writeString(
                 east.directory.resolve("sites.ftl"), "<#list service('mixed') as i>${i.site} </#list>");
         Path output = east.directory.resolve("sites.txt");

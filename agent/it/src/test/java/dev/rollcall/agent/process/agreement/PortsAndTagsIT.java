@@ -9,8 +9,8 @@ import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.Callers;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.RunningCommand;
+import dev.rollcall.client.Instance;
 import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.resolver.RegistrationOptions;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -80,7 +80,7 @@ class PortsAndTagsIT {
                 "PUT /v1/catalog/register {'Node':'x','Address':'127.0.0.1','Service':{'Service':'catalog','Ports':"
                         + CONSUL_PORTS + "}}"));
         host.command("register", "register", "--address=127.0.0.1", "--port=http=1", "--port=GRPC=2", "--check=none");
-        host.library.register(RegistrationOptions.of("library", 1)
+        host.library.register(Instance.of("library", 1)
                 .withPort("http", 1)
                 .withPort("grpc", 2)
                 .withTtl(Duration.ofMinutes(1))

@@ -261,7 +261,7 @@ enum Reader {
                         name,
                         list -> listener.accept(list.stream()
                                 .map(one -> new Seen(
-                                        one.name(), one.registeredId(), one.address(), one.port(), one.weight()))
+                                        one.service(), one.registeredId(), one.address(), one.port(), one.weight()))
                                 .toList())));
     }
 

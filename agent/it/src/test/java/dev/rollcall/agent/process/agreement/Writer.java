@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.rollcall.agent.process.Callers.Who;
 import dev.rollcall.agent.process.EurekaInstances;
 import dev.rollcall.agent.process.RunningCommand;
+import dev.rollcall.client.Health;
+import dev.rollcall.client.Instance;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.net.Authority;
-import dev.rollcall.registry.resolver.HealthReport;
-import dev.rollcall.registry.resolver.RegistrationOptions;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -173,12 +173,12 @@ enum Writer {
     }
 
     private static void library(Host host, Planned one) {
-        HealthReport health = switch (one.status()) {
-            case "passing" -> HealthReport.passing();
-            case "warning" -> HealthReport.warning("slow");
-            default -> HealthReport.critical("down");
+        Health health = switch (one.status()) {
+            case "passing" -> Health.passing();
+            case "warning" -> Health.warning("slow");
+            default -> Health.critical("down");
         };
-        RegistrationOptions options = RegistrationOptions.of(one.name(), one.port());
+        Instance options = Instance.of(one.name(), one.port());
         for (var port : one.ports().entrySet()) {
             options = options.withPort(port.getKey(), port.getValue());
         }

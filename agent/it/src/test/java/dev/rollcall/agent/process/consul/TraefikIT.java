@@ -12,12 +12,11 @@ import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.RunningCommand;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.agent.process.TestCommands;
+import dev.rollcall.client.Instance;
+import dev.rollcall.client.Registration;
+import dev.rollcall.client.Rollcall;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.FreePorts;
-import dev.rollcall.registry.resolver.RegistrationOptions;
-import dev.rollcall.registry.resolver.RollcallClient;
-import dev.rollcall.registry.resolver.RollcallOptions;
-import dev.rollcall.registry.resolver.ServiceRegistration;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -72,8 +71,8 @@ class TraefikIT {
             new AgentMonitor(agent.clientPort()).awaitReady();
             String address = "127.0.0.1:" + agent.clientPort();
             try (Program traefik = traefik(directory, address);
-                    RollcallClient client = RollcallClient.create(RollcallOptions.of(address))) {
-                ServiceRegistration second = client.register(instance(two));
+                    Rollcall client = Rollcall.builder().agents(address).build()) {
+                Registration second = client.register(instance(two));
                 awaitResponses("one", "two");
                 FutureTask<Set<String>> load = new FutureTask<>(this::sendUntilStopped);
                 new Thread(load).start();
@@ -215,8 +214,8 @@ class TraefikIT {
                 List.of("traefik", "--configFile=" + Files.writeString(directory.resolve("traefik.yml"), config)));
     }
 
-    private static RegistrationOptions instance(HttpServer server) {
-        return RegistrationOptions.of("web", server.getAddress().getPort()).withTags(TAG);
+    private static Instance instance(HttpServer server) {
+        return Instance.of("web", server.getAddress().getPort()).withTags(TAG);
     }
 
     private Set<String> sendUntilStopped() throws IOException, InterruptedException {

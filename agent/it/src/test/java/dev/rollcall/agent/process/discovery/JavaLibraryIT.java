@@ -9,15 +9,15 @@ import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.TestCommands;
+import dev.rollcall.client.Endpoint;
+import dev.rollcall.client.Health;
+import dev.rollcall.client.Instance;
+import dev.rollcall.client.Registration;
+import dev.rollcall.client.RegistrationException;
+import dev.rollcall.client.Rollcall;
+import dev.rollcall.client.RollcallBuilder;
+import dev.rollcall.client.Subscription;
 import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.resolver.HealthReport;
-import dev.rollcall.registry.resolver.RegistrationException;
-import dev.rollcall.registry.resolver.RegistrationOptions;
-import dev.rollcall.registry.resolver.RollcallClient;
-import dev.rollcall.registry.resolver.RollcallOptions;
-import dev.rollcall.registry.resolver.ServiceEndpoint;
-import dev.rollcall.registry.resolver.ServiceRegistration;
-import dev.rollcall.registry.resolver.ServiceSubscription;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
@@ -42,7 +42,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests registrations and subscriptions of {@link RollcallClient} with agent processes. */
+/** Tests registrations and subscriptions of {@link Rollcall} with agent processes. */
 class JavaLibraryIT {
     private static final Duration SHORT_TTL = Duration.ofSeconds(2);
 
@@ -56,14 +56,14 @@ class JavaLibraryIT {
     @SuppressWarnings("NullAway.Init")
     private static AgentProcess agent;
 
-    private final RollcallClient client = RollcallClient.create(options(agent).withZone("eu-1"));
+    private final Rollcall client = options(agent).zone("eu-1").build();
 
     /** A service in a JVM of its own. Arguments: the agent, the name, and whether to close the client or to stay. */
     static final class Service {
         private Service() {}
 
         public static void main(String[] args) throws IOException {
-            RollcallClient rollcall = RollcallClient.create(RollcallOptions.of(args[0]));
+            Rollcall rollcall = Rollcall.builder().agents(args[0]).build();
             rollcall.register(instance(args[1]).withTtl(SAFE_TTL));
             CompletableFuture<Boolean> called = new CompletableFuture<>();
             rollcall.subscribe(args[1], endpoints -> {
@@ -99,11 +99,11 @@ class JavaLibraryIT {
 
     @Test
     void registersAllAttributesAndDrainsOnClose() throws Exception {
-        ServiceSubscription web = client.subscribe("web", endpoints -> {});
+        Subscription web = client.subscribe("web", endpoints -> {});
         assertEquals(List.of(), web.endpoints());
-        ServiceRegistration plain = client.register(instance("web"));
+        Registration plain = client.register(instance("web"));
         Duration drainDelay = Duration.ofSeconds(1);
-        ServiceRegistration full = client.register(RegistrationOptions.of("web", 8080)
+        Registration full = client.register(Instance.of("web", 8080)
                 .withAddress("127.0.0.2")
                 .withZone("eu-2")
                 .withWeight(5)
@@ -134,35 +134,35 @@ class JavaLibraryIT {
 
     @Test
     void worseOfReportAndSupplierCounts() throws Exception {
-        AtomicReference<Supplier<HealthReport>> supplier = new AtomicReference<>(() -> HealthReport.critical("cold"));
-        ServiceRegistration registration = client.register(instance("db")
+        AtomicReference<Supplier<Health>> supplier = new AtomicReference<>(() -> Health.critical("cold"));
+        Registration registration = client.register(instance("db")
                 .withTtl(SHORT_TTL)
                 .withHealth(() -> Objects.requireNonNull(supplier.get()).get()));
         assertEquals(List.of("critical"), statuses(agent, "db"));
         awaitHealth("db", "critical", "cold");
 
-        supplier.set(HealthReport::passing);
+        supplier.set(Health::passing);
         awaitHealth("db", "passing", "");
-        registration.report(HealthReport.warning("disk 91 % \"full\""));
+        registration.report(Health.warning("disk 91 % \"full\""));
         awaitHealth("db", "warning", "disk 91 % \"full\"");
         supplier.set(() -> {
             throw new IllegalStateException("no pool");
         });
         awaitHealth("db", "critical", "the health supplier has failed: java.lang.IllegalStateException: no pool");
 
-        supplier.set(HealthReport::passing);
-        registration.report(HealthReport.passing());
+        supplier.set(Health::passing);
+        registration.report(Health.passing());
         awaitHealth("db", "passing", "");
     }
 
     @Test
     void onlyKilledInstancesExpire() throws Exception {
-        client.register(instance("sick").withTtl(SAFE_TTL)).report(HealthReport.critical("no database"));
+        client.register(instance("sick").withTtl(SAFE_TTL)).report(Health.critical("no database"));
         awaitHealth("sick", "critical", "no database");
         AtomicBoolean blocks = new AtomicBoolean();
-        ServiceRegistration blocked =
+        Registration blocked =
                 client.register(instance("blocked").withTtl(SHORT_TTL).withHealth(() -> {
-                    return blocks.get() ? new CompletableFuture<HealthReport>().join() : HealthReport.passing();
+                    return blocks.get() ? new CompletableFuture<Health>().join() : Health.passing();
                 }));
         blocks.set(true);
         try (Program service = Program.start(service("killed", "stay"))) {
@@ -195,12 +195,12 @@ class JavaLibraryIT {
     @Test
     void registersWhenTheAgentStartsAndAfterItHasLostItsData() throws Exception {
         try (AgentProcess late = AgentProcess.singleVoter("late", directory);
-                RollcallClient early = RollcallClient.create(options(late))) {
-            ServiceRegistration registration = early.register(instance("web").withTtl(SHORT_TTL));
-            registration.report(HealthReport.warning("slow"));
+                Rollcall early = options(late).build()) {
+            Registration registration = early.register(instance("web").withTtl(SHORT_TTL));
+            registration.report(Health.warning("slow"));
             assertFalse(registration.problem().orElseThrow().isRefusal());
-            RegistrationOptions invalid = instance("other").withTtl(SHORT_TTL).withZone("z".repeat(513));
-            ServiceRegistration refused = early.register(invalid);
+            Instance invalid = instance("other").withTtl(SHORT_TTL).withZone("z".repeat(513));
+            Registration refused = early.register(invalid);
 
             late.start();
             Await.until("it is registered", () -> statuses(late, "web").equals(List.of("warning")));
@@ -247,14 +247,15 @@ class JavaLibraryIT {
             String password = "--password-file=" + directory.resolve("root.password");
             String token = command("token", "create", "web", endpoints, ca, "--user=root", password);
 
-            RollcallOptions trusting = RollcallOptions.of(url)
-                    .withCaFile(certs.resolve("ca.crt"))
-                    .withFirstListTimeout(Duration.ofMinutes(1));
-            try (RollcallClient distrusting = RollcallClient.create(RollcallOptions.of(url));
-                    RollcallClient anonymous = RollcallClient.create(trusting);
-                    RollcallClient web = RollcallClient.create(trusting.withToken(token))) {
-                assertRefused(0, "withCaFile", distrusting, instance("web"));
-                assertRefused(401, "withToken", anonymous, instance("web"));
+            RollcallBuilder trusting = Rollcall.builder()
+                    .agents(url)
+                    .caFile(certs.resolve("ca.crt"))
+                    .firstListTimeout(Duration.ofMinutes(1));
+            try (Rollcall distrusting = Rollcall.builder().agents(url).build();
+                    Rollcall anonymous = trusting.build();
+                    Rollcall web = trusting.token(token).build()) {
+                assertRefused(0, "check the CA file", distrusting, instance("web"));
+                assertRefused(401, "set a token", anonymous, instance("web"));
                 assertRefused(403, "Permission denied", web, instance("db"));
                 assertEquals(Optional.empty(), web.register(instance("web")).problem());
                 assertEquals(1, web.subscribe("web", list -> {}).endpoints().size());
@@ -264,7 +265,7 @@ class JavaLibraryIT {
                         .toArray(String[]::new);
                 assertRefused(503, "share of the store", () -> {
                     for (int port = 1; port <= 200; port++) {
-                        web.register(RegistrationOptions.of("web", port)
+                        web.register(Instance.of("web", port)
                                 .withDrainDelay(Duration.ZERO)
                                 .withTags(tags));
                     }
@@ -273,12 +274,12 @@ class JavaLibraryIT {
         }
     }
 
-    private static RollcallOptions options(AgentProcess process) {
-        return RollcallOptions.of("127.0.0.1:" + process.clientPort()).withFirstListTimeout(Duration.ofMinutes(1));
+    private static RollcallBuilder options(AgentProcess process) {
+        return Rollcall.builder().agents("127.0.0.1:" + process.clientPort()).firstListTimeout(Duration.ofMinutes(1));
     }
 
-    private static RegistrationOptions instance(String service) {
-        return RegistrationOptions.of(service, 8080).withDrainDelay(Duration.ZERO);
+    private static Instance instance(String service) {
+        return Instance.of(service, 8080).withDrainDelay(Duration.ZERO);
     }
 
     private static List<String> service(String name, String end) {
@@ -293,7 +294,7 @@ class JavaLibraryIT {
                 end);
     }
 
-    private static String describe(ServiceEndpoint e) {
+    private static String describe(Endpoint e) {
         return e.address() + ":" + e.port() + " " + e.zone() + " " + e.weight() + " " + e.tags() + " " + e.meta();
     }
 
@@ -318,7 +319,7 @@ class JavaLibraryIT {
         return new JsonObject(new AgentMonitor(process.clientPort()).get(path).body());
     }
 
-    private static void assertRefused(int status, String text, RollcallClient client, RegistrationOptions instance) {
+    private static void assertRefused(int status, String text, Rollcall client, Instance instance) {
         assertRefused(status, text, () -> client.register(instance));
     }
 

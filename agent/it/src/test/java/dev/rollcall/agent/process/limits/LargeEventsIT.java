@@ -5,12 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LongTest;
 import dev.rollcall.agent.process.TestCommands;
+import dev.rollcall.client.Instance;
+import dev.rollcall.client.Registration;
+import dev.rollcall.client.Rollcall;
+import dev.rollcall.client.Subscription;
 import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.resolver.RegistrationOptions;
-import dev.rollcall.registry.resolver.RollcallClient;
-import dev.rollcall.registry.resolver.RollcallOptions;
-import dev.rollcall.registry.resolver.ServiceRegistration;
-import dev.rollcall.registry.resolver.ServiceSubscription;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,20 +42,21 @@ class LargeEventsIT {
                             "--key-file=" + certs.resolve("server.key"))
                     .start();
             Await.until("the agent is ready", () -> agent.log().contains("ready to serve"));
-            try (RollcallClient client =
-                    RollcallClient.create(RollcallOptions.of(url).withCaFile(certs.resolve("ca.crt")))) {
-                ServiceSubscription web = client.subscribe("web", endpoints -> {});
+            try (Rollcall client = Rollcall.builder()
+                    .agents(url)
+                    .caFile(certs.resolve("ca.crt"))
+                    .build()) {
+                Subscription web = client.subscribe("web", endpoints -> {});
                 for (int round = 0; round < ROUNDS; round++) {
-                    List<ServiceRegistration> instances = new ArrayList<>();
+                    List<Registration> instances = new ArrayList<>();
                     for (int port = 1; port <= INSTANCES; port++) {
-                        ServiceRegistration instance = client.register(RegistrationOptions.of("web", port)
-                                .withTags(TAGS)
-                                .withDrainDelay(Duration.ZERO));
+                        Registration instance = client.register(
+                                Instance.of("web", port).withTags(TAGS).withDrainDelay(Duration.ZERO));
                         assertEquals(Optional.empty(), instance.problem());
                         instances.add(instance);
                     }
                     Await.until("the subscriber has all", () -> web.endpoints().size() == INSTANCES);
-                    instances.parallelStream().forEach(ServiceRegistration::close);
+                    instances.parallelStream().forEach(Registration::close);
                     Await.until("the subscriber has none", () -> web.endpoints().isEmpty());
                 }
             }

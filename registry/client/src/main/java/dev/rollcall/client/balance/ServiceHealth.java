@@ -1,5 +1,6 @@
-package dev.rollcall.registry.balance;
+package dev.rollcall.client.balance;
 
+import dev.rollcall.registry.balance.EjectionPolicy;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -8,7 +9,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,7 +58,6 @@ public final class ServiceHealth {
     }
 
     /** Sets the placement of these servers, and forgets all others. */
-    @API(status = API.Status.INTERNAL)
     public synchronized void place(Map<String, Placement> placements) {
         placements.forEach((key, placement) -> server(key).placement = placement);
         retain(placements.keySet());
@@ -85,7 +84,6 @@ public final class ServiceHealth {
     }
 
     /** Returns the number of sent requests that were not repeated, because the budget for that was used up. */
-    @API(status = API.Status.INTERNAL)
     public long refusedRetries() {
         return budget.refusals();
     }
@@ -103,7 +101,6 @@ public final class ServiceHealth {
     }
 
     /** Like {@link #connectFailed}, but a server that has responded to other requests meanwhile is only busy, and stays. */
-    @API(status = API.Status.INTERNAL)
     public synchronized void connectTimedOut(ServerHealth server, int generation, long nowNanos) {
         if (server.hasRespondedSince(nowNanos - CONNECT_TIMEOUT_NANOS)) {
             server.noteFailure(++failures);
@@ -113,7 +110,6 @@ public final class ServiceHealth {
     }
 
     /** The headers of a response were received. That ends an ejection for failures to connect, because a stream may never end. */
-    @API(status = API.Status.INTERNAL)
     public void responseBegan(ServerHealth server, int generation, long nowNanos) {
         server.responseBegan(nowNanos);
         if (server.isUnreachable()) {
@@ -246,7 +242,7 @@ public final class ServiceHealth {
         }
         long next = earliest.getAsLong();
         if (lastTrialNanos != null && !hasReachableEndpoint()) {
-            next += Math.max(0, lastTrialNanos + policy.nanos(1) - next);
+            next += Math.max(0, lastTrialNanos + policy.minTime().toNanos() - next);
         }
         nextTrialNanos = next;
     }

@@ -1,14 +1,12 @@
-package dev.rollcall.registry.balance;
+package dev.rollcall.client.balance;
 
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.apiguardian.api.API;
 
 /**
  * Decides whether one request gets another attempt. A request that was sent is repeated at most once, because it may be what has
  * crashed its server. One that was not sent may pass many servers. Used by one thread at a time.
  */
-@API(status = API.Status.INTERNAL)
 public final class Retries {
     /** The timeout of one attempt to connect. Linux repeats a lost SYN after 1 s. */
     public static final int CONNECT_TIMEOUT_MS = 1_250;

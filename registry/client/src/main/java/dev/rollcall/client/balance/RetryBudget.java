@@ -1,4 +1,4 @@
-package dev.rollcall.registry.balance;
+package dev.rollcall.client.balance;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;

@@ -1,9 +1,6 @@
-package dev.rollcall.registry.balance;
-
-import org.apiguardian.api.API;
+package dev.rollcall.client.balance;
 
 /** Where a server stands in the list of a service. */
-@API(status = API.Status.INTERNAL)
 public enum Placement {
     /** An endpoint at the caller's site. */
     LOCAL,

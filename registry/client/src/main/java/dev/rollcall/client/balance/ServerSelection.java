@@ -1,4 +1,4 @@
-package dev.rollcall.registry.balance;
+package dev.rollcall.client.balance;
 
 import java.util.Arrays;
 import java.util.Comparator;
@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
-import org.apiguardian.api.API;
 
 /**
  * Selects servers from one list: by weight, from the caller's zone while it has enough capacity, without ejected servers
@@ -76,7 +75,6 @@ public final class ServerSelection {
      * @param routingKey empty for none
      * @param avoided whether the server with an index comes after all others
      */
-    @API(status = API.Status.INTERNAL)
     public int forRetry(String routingKey, IntPredicate avoided) {
         long[] weights = usableWeights(true);
         long[] failures = new long[weights.length];

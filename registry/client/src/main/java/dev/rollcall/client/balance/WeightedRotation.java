@@ -1,4 +1,4 @@
-package dev.rollcall.registry.balance;
+package dev.rollcall.client.balance;
 
 import java.util.Arrays;
 import java.util.stream.IntStream;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.balance;
+package dev.rollcall.client.balance;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;

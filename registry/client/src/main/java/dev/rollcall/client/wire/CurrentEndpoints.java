@@ -1,8 +1,7 @@
-package dev.rollcall.client;
+package dev.rollcall.client.wire;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
-import dev.rollcall.client.wire.Listing;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -11,24 +10,24 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Written by one thread, read by any.
  */
-final class CurrentEndpoints {
+final class CurrentEndpoints<T> {
 
     /**
      * @param cached whether the list is from the file of an earlier process, because no agent has responded yet
      * @param live whether the list is kept up to date
      * @param asOfNanos if it is not, the time until which it was
      */
-    private record State(@Nullable Listing<Endpoint> listing, boolean cached, boolean live, long asOfNanos) {}
+    private record State<T>(@Nullable Listing<T> listing, boolean cached, boolean live, long asOfNanos) {}
 
-    private volatile State state;
+    private volatile State<T> state;
 
     CurrentEndpoints(long nowNanos) {
-        state = new State(null, false, false, nowNanos);
+        state = new State<>(null, false, false, nowNanos);
     }
 
     /** Returns the list, which is the same object until its content changes; null if there is none. */
     @Nullable
-    Listing<Endpoint> get() {
+    Listing<T> get() {
         return state.listing;
     }
 
@@ -38,36 +37,36 @@ final class CurrentEndpoints {
 
     /** Returns for how long the list may have been outdated; 0 while an agent keeps it up to date. */
     long ageMs(long nowNanos) {
-        State current = state;
+        State<T> current = state;
         return current.live ? 0 : TimeUnit.NANOSECONDS.toMillis(nowNanos - current.asOfNanos);
     }
 
     /** Handles the end of the stream that updates the list. */
     void disconnected(long nowNanos) {
         if (state.live) {
-            state = new State(state.listing, state.cached, false, nowNanos);
+            state = new State<>(state.listing, state.cached, false, nowNanos);
         }
     }
 
     /** Uses the list of an earlier process unless there are endpoints or a list that is up to date. */
-    boolean useCached(EndpointList cached, long ageMs, long nowNanos) {
-        Listing<Endpoint> known = state.listing;
+    boolean useCached(EndpointList<T> cached, long ageMs, long nowNanos) {
+        Listing<T> known = state.listing;
         if (state.live || (known != null && !known.items().isEmpty())) {
             return false;
         }
-        state = new State(cached.listing(), true, false, nowNanos - MILLISECONDS.toNanos(ageMs));
+        state = new State<>(cached.listing(), true, false, nowNanos - MILLISECONDS.toNanos(ageMs));
         return true;
     }
 
     /** Uses a list of an agent. */
-    void replace(EndpointList received, long nowNanos) {
-        Listing<Endpoint> next = received.listing();
-        Listing<Endpoint> known = state.listing;
+    void replace(EndpointList<T> received, long nowNanos) {
+        Listing<T> next = received.listing();
+        Listing<T> known = state.listing;
         // Keep the objects if the content is equal, so that load balancers keep their position and no callback runs.
         if (known != null && known.items().equals(next.items())) {
             next = known.equals(next) ? known : new Listing<>(known.items(), next.standby(), next.otherSites());
         }
         boolean live = !received.stale() && received.ageMs() == 0;
-        state = new State(next, false, live, nowNanos - MILLISECONDS.toNanos(received.ageMs()));
+        state = new State<>(next, false, live, nowNanos - MILLISECONDS.toNanos(received.ageMs()));
     }
 }

@@ -1,5 +1,6 @@
-package dev.rollcall.registry.balance;
+package dev.rollcall.client.balance;
 
+import dev.rollcall.registry.balance.EjectionPolicy;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -160,7 +161,7 @@ public final class ServerHealth {
         unreachable = forConnects;
         boolean relapse = ejected || nowNanos - restoredNanos < policy.maxTime().toNanos();
         ejections = relapse && mayGrow ? ejections + 1 : 1;
-        nextTrialNanos = nowNanos + policy.nanos(ejections);
+        nextTrialNanos = nowNanos + ejectionNanos();
         trying = false;
         spotless = false;
         generation.incrementAndGet();
@@ -190,10 +191,16 @@ public final class ServerHealth {
     /** Starts a trial. If its outcome is never reported, another one follows after the same time. */
     void beginTrial(long nowNanos) {
         trying = true;
-        nextTrialNanos = nowNanos + policy.nanos(ejections);
+        nextTrialNanos = nowNanos + ejectionNanos();
     }
 
     private void updateSpotless() {
         spotless = !ejected && lastFailure == 0 && failedConnects + failedRequests + errorResponses == 0;
+    }
+
+    /** Returns the duration of the current ejection, which doubles with each further one. */
+    private long ejectionNanos() {
+        long doubled = policy.minTime().toNanos() << Math.min(ejections - 1, 16);
+        return Math.min(policy.maxTime().toNanos(), doubled);
     }
 }

@@ -1,10 +1,11 @@
-package dev.rollcall.registry.balance;
+package dev.rollcall.client.balance;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.registry.balance.EjectionPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

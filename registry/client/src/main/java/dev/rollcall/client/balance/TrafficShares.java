@@ -1,4 +1,4 @@
-package dev.rollcall.registry.balance;
+package dev.rollcall.client.balance;
 
 import java.util.Arrays;
 import java.util.HashSet;
@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.function.LongToIntFunction;
-import org.apiguardian.api.API;
 
 /**
  * Adapts weights so that requests stay in the caller's zone while it has enough capacity. Callers that see no requests
@@ -19,7 +18,6 @@ import org.apiguardian.api.API;
  *
  * <p>The share of healthy servers in a zone, which Envoy uses, would miss a zone that always was too small.
  */
-@API(status = API.Status.INTERNAL)
 public final class TrafficShares {
 
     /** Resolution of the ratio between the weights in the zone and elsewhere. */

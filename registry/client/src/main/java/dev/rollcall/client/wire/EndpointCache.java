@@ -1,26 +1,24 @@
-package dev.rollcall.client;
+package dev.rollcall.client.wire;
 
-import dev.rollcall.client.wire.Daemons;
-import dev.rollcall.common.file.AtomicFile;
 import dev.rollcall.common.text.Labels;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.apiguardian.api.API;
 
 /**
  * Files with the last endpoint list of each service, for a start while no agent responds.
@@ -30,7 +28,6 @@ import org.apiguardian.api.API;
  *
  * <p>Thread-safe.
  */
-@API(status = API.Status.INTERNAL)
 public final class EndpointCache {
     private static final String SUFFIX = ".endpoints.json";
     private static final String TEMPORARY_SUFFIX = ".endpoints.tmp";
@@ -43,13 +40,13 @@ public final class EndpointCache {
     private final Duration maxAge;
 
     /** Lists to write; an empty list deletes the file. */
-    private final Map<String, EndpointList> unwritten = new HashMap<>();
+    private final Map<String, EndpointList<?>> unwritten = new HashMap<>();
 
     /** Confined to the worker. */
     private boolean failing;
 
     /** A list from a file. */
-    record Cached(EndpointList list, long ageMs) {}
+    record Cached<T>(EndpointList<T> list, long ageMs) {}
 
     public EndpointCache(Path directory, Duration maxAge, System.Logger log) {
         this.log = log;
@@ -77,12 +74,12 @@ public final class EndpointCache {
     }
 
     /** Reads the list of a service; empty if there is none, or if it is too old or invalid. */
-    CompletableFuture<Optional<Cached>> load(String service) {
-        return CompletableFuture.supplyAsync(() -> read(service), worker);
+    <T> CompletableFuture<Optional<Cached<T>>> load(String service, EndpointFactory<T> factory) {
+        return CompletableFuture.supplyAsync(() -> read(service, factory), worker);
     }
 
     /** Writes a list after a delay, in which a newer one replaces it. */
-    synchronized void save(String service, EndpointList list) {
+    synchronized void save(String service, EndpointList<?> list) {
         if (unwritten.isEmpty()) {
             var unused = worker.schedule(this::flush, WRITE_DELAY_MS, TimeUnit.MILLISECONDS);
         }
@@ -90,10 +87,10 @@ public final class EndpointCache {
     }
 
     private synchronized void flush() {
-        Map<String, EndpointList> lists = Map.copyOf(unwritten);
+        Map<String, EndpointList<?>> lists = Map.copyOf(unwritten);
         unwritten.clear();
         inWorker(() -> {
-            for (Map.Entry<String, EndpointList> list : lists.entrySet()) {
+            for (Map.Entry<String, EndpointList<?>> list : lists.entrySet()) {
                 write(list.getKey(), list.getValue());
             }
         });
@@ -105,7 +102,7 @@ public final class EndpointCache {
     }
 
     /** Marks the lists that are up to date, because a file is written only when its list changes. */
-    public void touch(Stream<FollowedList> lists) {
+    public void touch(Stream<? extends FollowedList<?>> lists) {
         List<Path> files = lists.filter(FollowedList::isLive)
                 .map(list -> file(list.target))
                 .toList();
@@ -121,15 +118,15 @@ public final class EndpointCache {
         });
     }
 
-    private Optional<Cached> read(String service) {
+    private <T> Optional<Cached<T>> read(String service, EndpointFactory<T> factory) {
         Path file = file(service);
         try {
             long ageMs = ageMs(file);
             if (ageMs > maxAge.toMillis()) {
                 return Optional.empty();
             }
-            EndpointList list = EndpointList.parse(service, Files.readString(file));
-            return list.isEmpty() ? Optional.empty() : Optional.of(new Cached(list, ageMs));
+            EndpointList<T> list = EndpointList.parse(service, Files.readString(file), factory);
+            return list.isEmpty() ? Optional.empty() : Optional.of(new Cached<>(list, ageMs));
         } catch (NoSuchFileException e) {
             return Optional.empty();
         } catch (IOException | RuntimeException e) {
@@ -138,14 +135,20 @@ public final class EndpointCache {
         }
     }
 
-    private void write(String service, EndpointList list) throws IOException {
+    private void write(String service, EndpointList<?> list) throws IOException {
         if (list.isEmpty()) {
             Files.deleteIfExists(file(service));
             return;
         }
         Files.createDirectories(directory);
-        // Several gateways can share the directory.
-        AtomicFile.replace(file(service), "." + UUID.randomUUID() + TEMPORARY_SUFFIX, list.json());
+        // Several gateways can share the directory. Only its owner can read a temporary file.
+        Path temporary = Files.createTempFile(directory, "", TEMPORARY_SUFFIX);
+        try {
+            Files.write(temporary, list.json().getBytes(StandardCharsets.UTF_8));
+            Files.move(temporary, file(service), StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(temporary);
+        }
     }
 
     /** Runs a task after all earlier ones. Errors are logged once until a task succeeds again. */

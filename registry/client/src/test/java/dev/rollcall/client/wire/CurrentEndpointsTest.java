@@ -1,11 +1,11 @@
-package dev.rollcall.client;
+package dev.rollcall.client.wire;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.client.wire.Listing;
+import dev.rollcall.client.Endpoint;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.concurrent.TimeUnit;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class CurrentEndpointsTest {
 
-    private final CurrentEndpoints current = new CurrentEndpoints(0);
+    private final CurrentEndpoints<Endpoint> current = new CurrentEndpoints<>(0);
 
     @Test
     void equalListKeepsItsObject() {
@@ -30,10 +30,10 @@ class CurrentEndpointsTest {
         current.replace(list(2, false, "a"), seconds(11));
         assertFalse(current.useCached(list(1, false, "old"), 0, seconds(11)));
 
-        CurrentEndpoints empty = new CurrentEndpoints(0);
+        CurrentEndpoints<Endpoint> empty = new CurrentEndpoints<>(0);
         empty.replace(list(1, true), 0);
         assertTrue(empty.useCached(list(1, false, "old"), 0, 0), "the agent has no connection");
-        CurrentEndpoints live = new CurrentEndpoints(0);
+        CurrentEndpoints<Endpoint> live = new CurrentEndpoints<>(0);
         live.replace(list(1, false), 0);
         assertFalse(live.useCached(list(1, false, "old"), 0, 0), "the service has no endpoints");
     }
@@ -52,7 +52,7 @@ class CurrentEndpointsTest {
     void copiesOfALostSiteAgeUntilItsLinkReturns() {
         String copies =
                 new JsonObject(list(1, false, "a").json()).put("age", 12).encode();
-        current.replace(EndpointList.parse("orders@west", copies), seconds(100));
+        current.replace(EndpointList.parse("orders@west", copies, Endpoint::new), seconds(100));
         assertEquals(15_000, current.ageMs(seconds(103)));
         current.disconnected(seconds(104));
         assertEquals(17_000, current.ageMs(seconds(105)));
@@ -64,12 +64,13 @@ class CurrentEndpointsTest {
         return TimeUnit.SECONDS.toNanos(seconds);
     }
 
-    private static EndpointList list(long index, boolean stale, String... ids) {
+    private static EndpointList<Endpoint> list(long index, boolean stale, String... ids) {
         JsonArray endpoints = new JsonArray();
         for (String id : ids) {
             endpoints.add(JsonObject.of("id", id, "address", "127.0.0.1", "port", 80));
         }
         JsonObject json = new JsonObject().put("index", index).put("endpoints", endpoints);
-        return EndpointList.parse("orders", (stale ? json.put("stale", true).put("age", 60) : json).encode());
+        return EndpointList.parse(
+                "orders", (stale ? json.put("stale", true).put("age", 60) : json).encode(), Endpoint::new);
     }
 }

@@ -1,8 +1,9 @@
-package dev.rollcall.registry.balance;
+package dev.rollcall.client.balance;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.registry.balance.EjectionPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,11 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.client.Endpoint;
+import dev.rollcall.client.Health;
+import dev.rollcall.client.Instance;
+import dev.rollcall.client.NoEndpointsException;
+import dev.rollcall.client.Rollcall;
+import dev.rollcall.client.RollcallBuilder;
+import dev.rollcall.client.Subscription;
 import dev.rollcall.registry.fixture.Await;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
-import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -23,19 +29,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
 /** Tests subscriptions and the validation of options. {@code JavaLibraryIT} tests registrations, with real agents. */
-class RollcallClientTest {
+class SubscriptionTest {
     private final Vertx vertx = Vertx.vertx();
     private final FakeAgent agent = FakeAgent.start(vertx);
-    private final RollcallClient client =
-            RollcallClient.create(RollcallOptions.of(agent.address()).withMaxServices(2));
+    private final Rollcall client =
+            Rollcall.builder().agents(agent.address()).maxTargets(2).build();
 
     /** Records each list as its ids. */
-    private static final class Lists implements Consumer<List<ServiceEndpoint>> {
+    private static final class Lists implements Consumer<List<Endpoint>> {
         final List<String> received = new CopyOnWriteArrayList<>();
 
         @Override
-        public void accept(List<ServiceEndpoint> endpoints) {
-            received.add(endpoints.stream().map(ServiceEndpoint::id).collect(Collectors.joining()));
+        public void accept(List<Endpoint> endpoints) {
+            received.add(endpoints.stream().map(Endpoint::id).collect(Collectors.joining()));
         }
 
         void await(String ids) {
@@ -55,7 +61,7 @@ class RollcallClientTest {
     void deliversEachChangeIncludingEmptyLists() {
         Lists lists = new Lists();
         publish();
-        ServiceSubscription subscription = client.subscribe("orders", lists);
+        Subscription subscription = client.subscribe("orders", lists);
         assertEquals(List.of(), subscription.endpoints());
         lists.await("");
         publish("b", "a");
@@ -82,7 +88,7 @@ class RollcallClientTest {
         Lists slow = new Lists();
         Lists fast = new Lists();
         publish("a");
-        ServiceSubscription blocked = client.subscribe("orders", slow.andThen(list -> unblocked.join()));
+        Subscription blocked = client.subscribe("orders", slow.andThen(list -> unblocked.join()));
         client.subscribe("orders", fast);
         slow.await("a");
         for (String id : List.of("b", "c", "d")) {
@@ -127,8 +133,8 @@ class RollcallClientTest {
         Lists first = new Lists();
         Lists second = new Lists();
         publish();
-        ServiceSubscription closedFirst = client.subscribe("orders", first);
-        ServiceSubscription closedLast = client.subscribe("orders", second);
+        Subscription closedFirst = client.subscribe("orders", first);
+        Subscription closedLast = client.subscribe("orders", second);
         client.subscribe("other", new Lists());
         first.await("");
         closedFirst.close();
@@ -147,9 +153,9 @@ class RollcallClientTest {
 
     @Test
     void waitForTheFirstListEnds() {
-        RollcallOptions options = RollcallOptions.of(agent.address()).withFirstListTimeout(Duration.ofMillis(100));
-        try (RollcallClient impatient = RollcallClient.create(options)) {
-            ServiceSubscription subscription = impatient.subscribe("silent", new Lists());
+        RollcallBuilder options = Rollcall.builder().agents(agent.address()).firstListTimeout(Duration.ofMillis(100));
+        try (Rollcall impatient = options.build()) {
+            Subscription subscription = impatient.subscribe("silent", new Lists());
             assertRefused(NoEndpointsException.class, "no agent sent the endpoints", subscription::endpoints);
         }
     }
@@ -157,10 +163,10 @@ class RollcallClientTest {
     @Test
     void refusesInvalidArguments() {
         Class<IllegalArgumentException> invalid = IllegalArgumentException.class;
-        RegistrationOptions web = RegistrationOptions.of("web", 80);
+        Instance web = Instance.of("web", 80);
         assertRefused(invalid, "is empty", () -> client.subscribe("", new Lists()));
-        assertRefused(invalid, "is not valid", () -> RegistrationOptions.of("My App", 80));
-        assertRefused(invalid, "port must be", () -> RegistrationOptions.of("web", 0));
+        assertRefused(invalid, "is not valid", () -> Instance.of("My App", 80));
+        assertRefused(invalid, "port must be", () -> Instance.of("web", 0));
         assertRefused(invalid, "without a port", () -> web.withAddress("host:80"));
         assertRefused(invalid, "weight must be", () -> web.withWeight(0));
         assertRefused(invalid, "tag must not be empty", () -> web.withTags("a", ""));
@@ -171,21 +177,7 @@ class RollcallClientTest {
     @Test
     void cutsLongTextsBetweenCharacters() {
         String text = "x".repeat(4_095);
-        assertEquals(
-                text, HealthReport.warning(text + Character.toString(0x1F600)).text());
-    }
-
-    @Test
-    void signaturesHaveNoVertxTypes() {
-        for (Class<?> type : List.of(
-                RollcallClient.class,
-                ServiceRegistration.class,
-                ServiceSubscription.class,
-                RegistrationOptions.class)) {
-            for (Method method : type.getMethods()) {
-                assertFalse(method.toGenericString().contains("io.vertx"), method::toGenericString);
-            }
-        }
+        assertEquals(text, Health.warning(text + Character.toString(0x1F600)).text());
     }
 
     private void publish(String... ids) {

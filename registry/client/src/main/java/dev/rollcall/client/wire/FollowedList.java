@@ -1,35 +1,31 @@
-package dev.rollcall.client;
+package dev.rollcall.client.wire;
 
-import dev.rollcall.client.wire.KnownList;
-import dev.rollcall.client.wire.Listing;
 import dev.rollcall.common.text.PlainText;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.apiguardian.api.API;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The endpoint list of one target, whichever transport updates it. The last list remains while no agent responds. If there is none yet,
- * the one in the cache is used.
+ * The endpoint list of one target, with the event stream that updates it. The last list remains while no agent responds. If there is none
+ * yet, the one in the cache is used.
  *
- * <p>The state may be read from any thread; changes are confined to the loop.
+ * <p>Thread-safe. Changes of the state are confined to the loop of the streams.
  */
-@API(status = API.Status.INTERNAL)
-public final class FollowedList {
+public final class FollowedList<T> implements EventStream.Listener {
     final String target;
     private final Settings settings;
-    private final Consumer<Listing<Endpoint>> listener;
-    private final CurrentEndpoints current = new CurrentEndpoints(System.nanoTime());
-    private final KnownList<Endpoint> known;
+    private final EndpointFactory<T> factory;
+    private final Consumer<Listing<T>> listener;
+    private final EventStream stream;
+    private final CurrentEndpoints<T> current = new CurrentEndpoints<>(System.nanoTime());
+    private final KnownList<T> known;
 
-    private @Nullable Listing<Endpoint> published;
-    private EndpointCache.@Nullable Cached cached;
+    private @Nullable Listing<T> published;
+    private EndpointCache.@Nullable Cached<T> cached;
 
     /** Whether the wait for an agent's list is over, so that the cached one may be used. */
     private boolean cacheIsDue;
@@ -37,28 +33,36 @@ public final class FollowedList {
     /** Whether an agent has sent endpoints or a list that is up to date, or the target is no longer followed. */
     private boolean cacheIsObsolete;
 
+    /** Why the last attempt has failed; null while an agent sends lists. */
+    private volatile @Nullable String problem;
+
     /** What the lists of a client share. */
     public record Settings(
-            Executor loop,
-            Duration firstListTimeout,
-            @Nullable EndpointCache cache,
-            System.Logger log) {}
+            EventStream.Agents agents, @Nullable EndpointCache cache, System.Logger log) {}
 
     /** @param listener receives the first list and each different one, on the loop */
-    public FollowedList(String target, Settings settings, Consumer<Listing<Endpoint>> listener) {
+    public FollowedList(String target, Settings settings, EndpointFactory<T> factory, Consumer<Listing<T>> listener) {
         this.target = target;
         this.settings = settings;
+        this.factory = factory;
         this.listener = listener;
+        this.stream = new EventStream(settings.agents, target, this);
         // Agents that have just restarted register their services again within this time.
-        this.known = new KnownList<>(false, settings.firstListTimeout.multipliedBy(2), this::after);
+        this.known = new KnownList<>(false, settings.agents.firstListTimeout().multipliedBy(2), this::after);
     }
 
-    /** Reads the cache. */
+    /** Reads the cache and opens the stream. */
     public void start() {
         if (settings.cache != null) {
-            var unused = settings.cache.load(target).thenAcceptAsync(this::loaded, settings.loop);
-            after(settings.firstListTimeout.dividedBy(5), this::useCache);
+            var unused = settings.cache.load(target, factory).thenAcceptAsync(this::loaded, settings.agents.loop());
+            after(settings.agents.firstListTimeout().dividedBy(5), this::useCache);
         }
+        stream.start();
+    }
+
+    /** Returns why the last attempt has failed; null while an agent sends lists. */
+    public @Nullable String problem() {
+        return problem;
     }
 
     /** Whether the list is from the cache. */
@@ -75,9 +79,16 @@ public final class FollowedList {
         return current.get() != null && ageMs() == 0;
     }
 
-    /** Handles a list of the agent with this position, and throws if it is invalid. */
-    public void received(String json, int agent) {
-        EndpointList list = EndpointList.parse(target, json);
+    @Override
+    public void list(String json, int agent) {
+        received(EndpointList.parse(target, json, factory), agent);
+        if (problem != null) {
+            problem = null;
+            log(Level.INFO, "receiving endpoint lists again");
+        }
+    }
+
+    private void received(EndpointList<T> list, int agent) {
         if (list.isEmpty() && list.stale() && useCache()) {
             return;
         }
@@ -94,25 +105,37 @@ public final class FollowedList {
         }
     }
 
-    /** Handles the end of the stream. */
-    public void disconnected() {
+    @Override
+    public void failed(String reason) {
+        // An outage gets one warning. An agent that responds again, but with an error, gets another one.
+        String before = problem;
+        boolean isNew = before == null || (reason.contains(": status ") && !before.contains(": status "));
+        log(isNew ? Level.WARNING : Level.DEBUG, reason + "; keeping the last endpoints, and retrying");
+        problem = reason;
+        disconnected();
+    }
+
+    private void disconnected() {
         known.distrust();
         current.disconnected(System.nanoTime());
     }
 
-    /** Ends the changes. The file of an evicted target is deleted, because callers can ask for any number of targets. */
+    /** Ends the stream. The file of an evicted target is deleted, because callers can ask for any number of targets. */
     public void close(boolean evicted) {
-        cacheIsObsolete = true;
-        disconnected();
-        if (evicted
-                && settings.cache != null
-                && published != null
-                && !published.items().isEmpty()) {
-            settings.cache.save(target, EndpointList.parse(target, "{}"));
-        }
+        stream.close();
+        settings.agents.loop().execute(() -> {
+            cacheIsObsolete = true;
+            disconnected();
+            if (evicted
+                    && settings.cache != null
+                    && published != null
+                    && !published.items().isEmpty()) {
+                settings.cache.save(target, EndpointList.parse(target, "{}", factory));
+            }
+        });
     }
 
-    private void use(EndpointList list) {
+    private void use(EndpointList<T> list) {
         current.replace(list, System.nanoTime());
         // The empty first list of an agent without a connection to the store must not delete the file.
         cacheIsObsolete |= !list.stale() || !list.isEmpty();
@@ -123,7 +146,7 @@ public final class FollowedList {
     }
 
     private void publish() {
-        Listing<Endpoint> listing = Objects.requireNonNull(current.get());
+        Listing<T> listing = Objects.requireNonNull(current.get());
         if (!listing.equals(published)) {
             published = listing;
             log(Level.DEBUG, listing.items().size() + " endpoints");
@@ -132,12 +155,11 @@ public final class FollowedList {
     }
 
     /** Returns the list in use, which is the same object until a change; null if there is none. */
-    @Nullable
-    Listing<Endpoint> get() {
+    public @Nullable Listing<T> get() {
         return current.get();
     }
 
-    private void loaded(Optional<EndpointCache.Cached> found) {
+    private void loaded(Optional<EndpointCache.Cached<T>> found) {
         cached = found.orElse(null);
         if (cacheIsDue) {
             useCache();
@@ -145,7 +167,7 @@ public final class FollowedList {
     }
 
     private boolean useCache() {
-        EndpointCache.Cached found = cached;
+        EndpointCache.Cached<T> found = cached;
         cacheIsDue = true;
         cached = null;
         if (found == null || cacheIsObsolete || !current.useCached(found.list(), found.ageMs(), System.nanoTime())) {
@@ -158,11 +180,10 @@ public final class FollowedList {
     }
 
     private void after(Duration delay, Runnable task) {
-        CompletableFuture.delayedExecutor(delay.toMillis(), TimeUnit.MILLISECONDS, settings.loop)
-                .execute(task);
+        var unused = settings.agents.loop().schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    void log(Level level, String text) {
+    private void log(Level level, String text) {
         settings.log.log(level, "service " + PlainText.escape(target) + ": " + text);
     }
 }
