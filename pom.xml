@@ -759,10 +759,10 @@
       </modules>
     </profile>
     <profile>
-      <!-- The build of the script "rollcall": no checks and no deprecated messages. It needs -Dmaven.test.skip=true. -->
+      <!-- The build of the script "rollcall": no checks and no tests. It needs -Dmaven.test.skip=true. -->
       <id>quick</id>
       <build>
-        <!-- Other builds must not take these unchecked classes and incomplete jars for their own. -->
+        <!-- Other builds must not take these unchecked classes and jars for their own. -->
         <directory>${project.basedir}/target/quick</directory>
         <!-- Maven downloads and loads a plugin that is only skipped, but not one that has no phase. -->
         <plugins>

@@ -28,6 +28,5 @@
     <module>server</module>
     <module>fleet</module>
     <module>bench</module>
-    <module>all</module>
   </modules>
 </project>

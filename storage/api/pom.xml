@@ -48,29 +48,6 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- The messages also have the deprecated package dev.rollcall.storage.proto, which the agent never loads. -->
-        <artifactId>maven-antrun-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>deprecated-messages</id>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <phase>initialize</phase>
-            <configuration>
-              <target>
-                <copy encoding="UTF-8" todir="${project.build.directory}/deprecated-protobuf">
-                  <fileset dir="${project.basedir}/src/main/protobuf" includes="**/auth.proto,**/kv.proto,**/rpc.proto" />
-                  <filterchain>
-                    <replacestring from="dev.rollcall.storage.api" to="dev.rollcall.storage.proto" />
-                  </filterchain>
-                </copy>
-              </target>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <executions>
@@ -79,49 +56,8 @@
               <goal>generate</goal>
             </goals>
           </execution>
-          <execution>
-            <id>deprecated-messages</id>
-            <goals>
-              <goal>generate</goal>
-            </goals>
-            <configuration>
-              <sourceDirectories>
-                <sourceDirectory>${project.build.directory}/deprecated-protobuf</sourceDirectory>
-              </sourceDirectories>
-              <outputDirectory>${project.build.directory}/generated-sources/deprecated-protobuf</outputDirectory>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>quick</id>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-antrun-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>deprecated-messages</id>
-                <phase>none</phase>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>io.github.ascopes</groupId>
-            <artifactId>protobuf-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>deprecated-messages</id>
-                <phase>none</phase>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

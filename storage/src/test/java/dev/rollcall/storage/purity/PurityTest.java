@@ -31,13 +31,7 @@ class PurityTest {
 
     @Test
     void packagesHaveNoCycles() {
-        // The deprecated EtcdError delegates to its replacement, whose exception extends the deprecated one.
-        slices().matching(ROOT + ".(*)..")
-                .should()
-                .beFreeOfCycles()
-                .ignoreDependency(ROOT + ".error.EtcdError", ROOT + ".api.EtcdError")
-                .ignoreDependency(ROOT + ".error.EtcdError", ROOT + ".api.EtcdException")
-                .check(MAIN);
+        slices().matching(ROOT + ".(*)..").should().beFreeOfCycles().check(MAIN);
     }
 
     @Test

@@ -4,26 +4,26 @@ package dev.rollcall.storage.api;
  * Fails a call with a gRPC status, because of an invalid request or the state of the cluster. It is a regular response
  * and not a fault, so it has no stack trace.
  */
-@SuppressWarnings("deprecation") // Callers may catch the superclass.
-public final class EtcdException extends dev.rollcall.storage.error.EtcdException {
+public final class EtcdException extends RuntimeException {
+    private final int code;
+
     /**
      * @param code gRPC status code, 1 to 16
      * @param message exact error text of the API
      */
     public EtcdException(int code, String message) {
-        super(code, message);
+        super(message, null, false, false);
+        this.code = code;
     }
 
     /** gRPC status code. */
-    @Override
     public int code() {
-        return super.code();
+        return code;
     }
 
     /** Error text of the API; never null. */
-    @Override
     public String text() {
-        return super.text();
+        return String.valueOf(getMessage());
     }
 
     /** Returns an exception with the status RESOURCE_EXHAUSTED. */
