@@ -38,12 +38,10 @@ public enum EventType {
 
     /** Whether the instance does not exist afterwards. */
     boolean isRemoval() {
-        return this == DEREGISTERED || this == EXPIRED || this == CONFIRMED || this == SPLIT || isStoredAsChange();
-    }
-
-    /** Whether the store has the event as {@link #CHANGED} with a mark, for the releases that lack its type. */
-    boolean isStoredAsChange() {
-        return this == FAILOVER || this == SITE || this == PROTECT;
+        return switch (this) {
+            case DEREGISTERED, EXPIRED, CONFIRMED, SPLIT, FAILOVER, SITE, PROTECT -> true;
+            default -> false;
+        };
     }
 
     static EventType of(Status status) {

@@ -28,14 +28,6 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
 
     JsonObject encode() {
         JsonObject json = change.addTo(JsonObject.of("sequence", sequence, "time", timeMs));
-        // Earlier releases drop the rest of a block after a type that they do not know.
-        if (change.type() == EventType.CONFIRMED || change.type() == EventType.SPLIT) {
-            json.put("event", EventType.DEREGISTERED.text()).put(change.type().text(), true);
-        } else if (change.type().isStoredAsChange()) {
-            // Their doctor reports repeated removals, and their recorder takes any other status for a lost instance.
-            json.put("event", EventType.CHANGED.text()).put("status", Status.DRAINING.text());
-            json.put(change.type().text(), true);
-        }
         if (late) {
             json.put("late", true);
         }
@@ -45,11 +37,18 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
         return json;
     }
 
+    /** Stored form: up to 0.5.0, an event of these types is stored as "deregistered" or "changed", with its type as a flag. */
     private static EventType typeOf(JsonReader json) {
         return Stream.of(EventType.CONFIRMED, EventType.SPLIT, EventType.FAILOVER, EventType.SITE, EventType.PROTECT)
                 .filter(type -> json.flag(type.text()))
                 .findFirst()
                 .orElseGet(() -> EventType.parse(json.text("event")));
+    }
+
+    /** Stored form: an event that is stored as "changed" with a flag has the status "draining", which means nothing. */
+    private static Status statusOf(JsonReader json, EventType type) {
+        boolean flagged = json.flag(type.text()) && json.text("event").equals(EventType.CHANGED.text());
+        return flagged ? Status.PASSING : Status.parse(json.text("status"));
     }
 
     /** Decodes {@link #encode}. Throws a {@link RuntimeException} if the value is not an event. */
@@ -65,7 +64,7 @@ public record HistoryEvent(long sequence, long timeMs, boolean late, int count, 
                 json.text("instance"),
                 json.text("address"),
                 type,
-                type.isStoredAsChange() ? Status.PASSING : Status.parse(json.text("status")),
+                statusOf(json, type),
                 json.text("agent"),
                 json.text("reason"),
                 json.text("user"),

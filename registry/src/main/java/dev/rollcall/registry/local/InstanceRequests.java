@@ -6,7 +6,6 @@ import dev.rollcall.registry.local.RequestFailedException.Kind;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.CompareAndRetry;
 import dev.rollcall.registry.port.KeyValue;
@@ -21,7 +20,6 @@ import io.vertx.core.Promise;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import java.security.GeneralSecurityException;
-import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -102,21 +100,9 @@ public final class InstanceRequests {
             return send(service, id, change, "", writer).compose(reply -> {
                 Pair record = reply.record();
                 Instance changed = InstanceRecord.decode(record.key(), record.value());
-                requireInEffect(change, changed);
                 return shown(service, record.modRevision()).map(new Applied(changed, reply.drainDelayMs()));
             });
         });
-    }
-
-    /** An agent of 0.2.0 compares the end of a change with its own clock. */
-    private void requireInEffect(OverrideChange change, Instance changed) {
-        InstanceOverride expected = change.set().at(Instant.ofEpochMilli(loop.currentTimeMillis()));
-        var inEffect = changed.details().override().parts().keySet();
-        if (!inEffect.containsAll(expected.parts().keySet())
-                && expected.nextEnd().isPresent()) {
-            throw conflict("the change has ended at once by the clock of the agent "
-                    + changed.agent().id() + ": correct that clock, or upgrade the agent");
-        }
     }
 
     private static boolean isOwned(Optional<LocalService> own) {
@@ -309,7 +295,7 @@ public final class InstanceRequests {
                 offer();
             } else {
                 result.tryFail(conflict("the agent " + agent + " has overwritten the request for " + name + unchanged()
-                        + ": upgrade that agent"));
+                        + ": try again"));
             }
         }
 

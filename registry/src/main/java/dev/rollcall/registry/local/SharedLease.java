@@ -198,7 +198,7 @@ final class SharedLease {
         List.copyOf(holders).forEach(Holder::leaseLost);
     }
 
-    /** The store may have been restored, or upgraded to a release that can watch a lease. */
+    /** The store may have been restored, or replaced by one that can watch a lease. */
     void auditSoon() {
         storeMayDiffer = true;
         auditWithin(DOUBT_MS);

@@ -53,7 +53,6 @@ class InstanceUsersTest {
         InstanceChange set = apply(key, "{\"split\":{\"canary\":10},\"user\":\"bob\"}");
         assertEquals("split canary=10 bob", set.type().text() + " " + set.reason() + " " + set.user());
         HistoryEvent event = HistoryEvent.of(1, 2, false, set);
-        assertEquals("deregistered", event.encode().getString("event"));
         assertEquals(event, HistoryEvent.decode(event.encode()));
         assertEquals("all rules of the service are deleted", apply(key, "").reason());
 
@@ -62,12 +61,11 @@ class InstanceUsersTest {
     }
 
     @Test
-    void storesAConfirmationAsATypeThatEarlierReleasesKnow() {
+    void aConfirmationIsAnEventWithItsUser() {
         InstanceChange change = apply("rollcall/instances/web", "{\"lossConfirmed\":\"now\",\"user\":\"bob\"}");
         HistoryEvent event = HistoryEvent.of(1, 2, false, change);
         assertEquals(EventType.CONFIRMED, change.type());
         assertEquals("bob", change.user());
-        assertEquals("deregistered", event.encode().getString("event"));
         assertEquals(event, HistoryEvent.decode(event.encode()));
     }
 }

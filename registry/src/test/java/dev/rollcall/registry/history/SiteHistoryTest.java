@@ -26,6 +26,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The events of links, of rules and of services that fail over. */
 class SiteHistoryTest {
@@ -116,14 +118,6 @@ class SiteHistoryTest {
     }
 
     @Test
-    void storesThatRuleAsAnEventThatEarlierReleasesKnow() {
-        var change = new InstanceChange(1, "web", "", "", EventType.PROTECT, Status.PASSING, "", "", "", "", "");
-        HistoryEvent event = HistoryEvent.of(1, 1, false, change);
-        assertEquals("changed", event.encode().getString("event"));
-        assertEquals(event, HistoryEvent.decode(event.encode()));
-    }
-
-    @Test
     void failoverBeyondTheLimitWaitsForRoom() {
         for (int i = 1; i < ActiveFailovers.MAX_KEYS; i++) {
             copy("s" + i);
@@ -141,15 +135,25 @@ class SiteHistoryTest {
         assertEquals(List.of("failover: fails over to west"), awaitEvents("y", 1));
     }
 
-    @Test
-    void earlierReleasesSeeNeitherARemovalNorALoss() {
-        for (EventType type : List.of(EventType.FAILOVER, EventType.SITE)) {
-            HistoryEvent event = HistoryEvent.of(
-                    1, 2, false, new InstanceChange(3, "web", "", "", type, Status.PASSING, "", "why", "", "", ""));
-            assertEquals("changed", event.encode().getString("event"));
-            assertEquals("draining", event.encode().getString("status"));
-            assertEquals(event, HistoryEvent.decode(event.encode()));
-        }
+    @ParameterizedTest
+    @CsvSource({
+        "CONFIRMED, deregistered, passing",
+        "SPLIT, deregistered, passing",
+        "FAILOVER, changed, draining",
+        "SITE, changed, draining",
+        "PROTECT, changed, draining"
+    })
+    void storesAnEventAsItsTypeAndReadsItFromAFlag(EventType type, String storedType, String storedStatus) {
+        HistoryEvent event = HistoryEvent.of(
+                1, 2, false, new InstanceChange(3, "web", "", "", type, Status.PASSING, "", "why", "", "", ""));
+        assertEquals(type.text(), event.encode().getString("event"));
+        assertEquals(event, HistoryEvent.decode(event.encode()));
+        assertEquals(
+                event,
+                HistoryEvent.decode(event.encode()
+                        .put("event", storedType)
+                        .put("status", storedStatus)
+                        .put(type.text(), true)));
     }
 
     private History start() {

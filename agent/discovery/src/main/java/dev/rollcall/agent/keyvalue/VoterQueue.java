@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue of the voter that an etcd client uses. etcd and the voters of earlier releases refuse the request for a place.
+ * The queue of the voter that an etcd client uses. etcd refuses the request for a place.
  *
  * @param holdsStore whether this agent is a member itself, and so needs no place
  */

@@ -138,7 +138,7 @@ public final class AgentListRoutes {
     /**
      * Takes the roles from the member list.
      *
-     * @param complete whether to add members without a record: voters write none before the first instance, or in an earlier release
+     * @param complete whether to add members without a record: voters write none before the first instance
      */
     private static List<Entry> withMembers(List<Entry> stored, AgentRecord own, JsonArray rows, boolean complete) {
         Map<String, JsonObject> byName = new TreeMap<>();
