@@ -78,7 +78,6 @@
                     <include>com.fasterxml.jackson.core:jackson-core</include>
                     <include>org.slf4j:slf4j-api</include>
                     <include>org.jspecify:jspecify</include>
-                    <include>org.apiguardian:apiguardian-api</include>
                     <include>org.pcollections:pcollections</include>
                     <include>dev.rollcall:rollcall-resolver</include>
                   </includes>

@@ -63,7 +63,6 @@ class PurityTest {
                     "java.util",
                     "java.util.function",
                     "java.util.random",
-                    "org.apiguardian.api",
                     "org.jspecify.annotations");
 
     @ArchTest

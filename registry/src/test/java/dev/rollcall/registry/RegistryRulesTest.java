@@ -26,7 +26,7 @@ class RegistryRulesTest {
                     "io.vertx.core..",
                     "io.netty..",
                     "org.slf4j..",
-                    "org.apiguardian.api",
+                    "dev.rollcall.client.balance",
                     "org.jspecify..",
                     "org.pcollections..",
                     "javax.crypto..",
