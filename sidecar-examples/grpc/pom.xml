@@ -12,7 +12,7 @@
   <description>A gRPC-Java client that finds services with xDS, and the tests with real xDS clients.</description>
 
   <properties>
-    <!-- The release that jetcd uses: gRPC does not work with modules of several versions. -->
+    <!-- gRPC does not work with modules of several versions. -->
     <grpc.version>1.82.2</grpc.version>
   </properties>
 
@@ -29,26 +29,13 @@
   </dependencyManagement>
 
   <dependencies>
-    <!-- What xds:/// needs. -->
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-xds</artifactId>
-      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-services</artifactId>
-      <optional>true</optional>
-    </dependency>
-
-    <!-- What the deprecated name resolver needs. -->
-    <dependency>
-      <groupId>io.etcd</groupId>
-      <artifactId>jetcd-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.vertx</groupId>
-      <artifactId>vertx-core</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

@@ -28,11 +28,7 @@ import java.util.concurrent.Callable;
 
 public class Forwarder implements MethodDescriptor.Marshaller<byte[]> {
     public static void main(String[] args) throws Exception {
-        Callable<byte[]> call = switch (args[0]) {
-            case "xds" -> grpc("xds:///" + args[2] + ":rpc");
-            case "naming" -> grpc("rollcall://127.0.0.1:2379/" + args[2] + "-rpc");
-            default -> library(args[2]);
-        };
+        Callable<byte[]> call = args[0].equals("xds") ? grpc("xds:///" + args[2] + ":rpc") : library(args[2]);
         HttpServer server = HttpServer.create(new InetSocketAddress(Integer.parseInt(args[1])), 0);
         server.createContext("/", exchange -> {
             try (exchange) {
@@ -109,7 +105,7 @@ def projects() -> dict[str, str]:
 
 def class_path() -> str:
     jars = EXAMPLES.glob("grpc/target/rollcall-grpc-example-*[0-9].jar")
-    return ":".join(map(str, [HOME, CHECKOUT / "registry/client/target/classes", CHECKOUT / "registry/common/target/classes", *jars]))
+    return ":".join(map(str, [HOME, CHECKOUT / "registry/client/target/classes", *jars]))
 
 
 def build() -> None:

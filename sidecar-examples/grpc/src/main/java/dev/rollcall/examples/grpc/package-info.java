@@ -1,4 +1,4 @@
-/** Name resolver for gRPC-Java. */
+/** A gRPC-Java client that finds services with xDS. */
 @NullMarked
 package dev.rollcall.examples.grpc;
 
