@@ -1,6 +1,5 @@
 package dev.rollcall.examples.demo;
 
-import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.examples.Flags;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -11,10 +10,12 @@ import io.vertx.core.net.NetSocket;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /**
  * Main class of {@code rollcall demo}. Runs all steps with a live status table, then keeps the cluster running until
@@ -182,10 +183,20 @@ public final class Demo {
         try {
             children.killAll();
             if (!keepFiles) {
-                PrivateFiles.deleteTree(children.directory);
+                deleteTree(children.directory);
             }
         } catch (IOException e) {
             System.err.println("cannot delete " + children.directory + ": " + e.getMessage());
+        }
+    }
+
+    private static void deleteTree(Path directory) throws IOException {
+        if (Files.exists(directory)) {
+            try (Stream<Path> files = Files.walk(directory)) {
+                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(file);
+                }
+            }
         }
     }
 }

@@ -103,18 +103,7 @@ final class AgentHttp implements AgentApi {
 
     /** Looks up the instances of a target, in any status. The response has {@code target} unless that is a whole service. */
     JsonReader instances(String target, FilterOption filter, Consumer<String> warnings) {
-        try {
-            return lookup(filter.addTo(this, TargetText.path(target) + "?all=true"), "instances", warnings);
-        } catch (CommandException e) {
-            if (!TargetText.maySelect(target) || !TargetText.needsLabel(e.line())) {
-                throw e;
-            }
-            JsonReader named = instances(Labels.of(target), filter, warnings);
-            if (named.children("instances").isEmpty()) {
-                warnings.accept(TargetText.OLD_AGENT);
-            }
-            return named;
-        }
+        return lookup(filter.addTo(this, TargetText.path(target) + "?all=true"), "instances", warnings);
     }
 
     /** Returns the {@link #instances} of a subset or a named port; null if the text names a whole service, or none. Refuses a site. */

@@ -8,10 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The requests with which a process keeps its instance registered. Not thread-safe.
- *
- * <p>Each registration tries Rollcall's API first, and uses Consul's if the agent lacks the route. An upgraded agent still serves
- * Consul's API. A downgraded one seems to have lost the instance, so the caller registers it again.
+ * The requests with which a process keeps its instance registered.
  *
  * <p>The drain is a deregistration, for which the agent writes the status draining first. Maintenance mode would stop the timer
  * of the heartbeat, so a kill during the drain delay would leave the instance for ever.
@@ -30,7 +27,6 @@ public final class AgentRegistration {
     private final String id;
     private final String instances;
     private final String path;
-    private boolean throughConsul;
 
     /** @param id unique at the agent */
     public AgentRegistration(Transport agent, String service, String id) {
@@ -51,7 +47,6 @@ public final class AgentRegistration {
         Map<String, Object> entry = new HashMap<>(Map.of("id", check, "name", name, "initial-status", status));
         entry.put("ttl", ttl.toMillis() + "ms");
         if (heartbeat) {
-            // An agent that is downgraded needs the time in the definition that it has saved.
             entry.putAll(Map.of("heartbeat", true, "deregister-after", "1m"));
         }
         return entry;
@@ -62,18 +57,13 @@ public final class AgentRegistration {
         Map<String, Object> entry = new HashMap<>(service);
         entry.values().removeIf(""::equals);
         entry.putAll(Map.of("id", id, "checks", checks));
-        throughConsul = !sendIfKnown("register", "PUT", path + "?scope=agent", entry);
-        if (throughConsul) {
-            String route = "/v1/agent/service/register?replace-existing-checks=true";
-            agent.send("register " + id, "PUT", route, ConsulFallback.service(entry, checks));
-        }
+        agent.send("register " + id, "PUT", path + "?scope=agent", entry);
     }
 
     /** Reports the status of a TTL check. Returns false if the instance has to be registered again. */
     public boolean report(String check, String status, String output) {
-        // Consul's API ignores the case of field names.
-        String route = throughConsul ? "/v1/agent/check/update/" : path + "/checks/";
-        return sendIfKnown("renew", "PUT", route + escape(check), Map.of("status", status, "output", output));
+        return sendIfKnown(
+                "renew", "PUT", path + "/checks/" + escape(check), Map.of("status", status, "output", output));
     }
 
     /** Sets or ends a part of the override. It takes the label of the instance, because other agents can have the same ID. */
@@ -88,9 +78,7 @@ public final class AgentRegistration {
 
     /** Returns false if the agent does not have the instance. */
     public boolean deregister() {
-        return throughConsul
-                ? sendIfKnown("deregister", "PUT", "/v1/agent/service/deregister/" + escape(id), Map.of())
-                : sendIfKnown("deregister", "DELETE", path, Map.of());
+        return sendIfKnown("deregister", "DELETE", path, Map.of());
     }
 
     private boolean sendIfKnown(String action, String method, String route, Map<String, Object> body) {

@@ -10,10 +10,6 @@ import java.util.regex.Pattern;
  * from a registered name.
  */
 public final class TargetText {
-    /** The warning for a user after {@link #needsLabel}. */
-    public static final String OLD_AGENT =
-            "the agent is older than 0.3.0: it finds registered names, but no subsets or named ports";
-
     /** Dots alone do not match, because they would change the path of a request. */
     private static final Pattern SEPARATOR = Pattern.compile("[^.][.:?@]");
 
@@ -31,11 +27,6 @@ public final class TargetText {
         String segment = maySelect(text) ? text : Labels.of(text);
         return "/v1/services/"
                 + URLEncoder.encode(segment, StandardCharsets.UTF_8).replace("+", "%20");
-    }
-
-    /** Whether an error is that of an agent before 0.3.0. There, the label of the text finds a registered name or nothing. */
-    public static boolean needsLabel(String error) {
-        return error.contains("service name: use 1 to 63");
     }
 
     /** Returns the text in front of the parameters; all of it if they are malformed or too long. */
