@@ -9,10 +9,12 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.rollcall.registry.fixture.MainClassesOnly;
+import dev.rollcall.registry.local.LocalServices;
+import dev.rollcall.registry.table.EndpointTable;
 
 @AnalyzeClasses(packages = "dev.rollcall.registry", importOptions = MainClassesOnly.class)
 class RegistryRulesTest {
-    /** Applications embed this jar, so it depends on Vert.x and one small library only. */
+
     @ArchTest
     static final ArchRule DEPENDS_ONLY_ON_VERTX = classes()
             .that()
@@ -42,6 +44,24 @@ class RegistryRulesTest {
     @ArchTest
     static final ArchRule NO_CYCLES =
             slices().matching("dev.rollcall.registry.(*)..").should().beFreeOfCycles();
+
+    @ArchTest
+    static final ArchRule ONLY_THE_WIRING_NAMES_THE_TABLE = noClasses()
+            .that()
+            .resideOutsideOfPackages("dev.rollcall.registry", "..registry.table")
+            .should()
+            .dependOnClassesThat()
+            .belongToAnyOf(EndpointTable.class)
+            .because("a class gets the view that it uses");
+
+    @ArchTest
+    static final ArchRule ONLY_THE_WIRING_NAMES_THE_LOCAL_SERVICES = noClasses()
+            .that()
+            .doNotBelongToAnyOf(Registry.class, LocalServices.class)
+            .should()
+            .dependOnClassesThat()
+            .belongToAnyOf(LocalServices.class)
+            .because("a class gets the view that it uses");
 
     /** Each stage of the table knows only the one before it, and none knows the facade that connects them. */
     @ArchTest
@@ -97,7 +117,7 @@ class RegistryRulesTest {
             .accessClassesThat()
             .haveNameMatching(".*[.]KeyValue[$](Put|Delete)");
 
-    /** DNS shares the rules of {@code balance}. The resolver itself is for applications. */
+    /** DNS shares the rules of {@code balance}. The resolver is for gateways. */
     @ArchTest
     static final ArchRule DOES_NOT_USE_THE_RESOLVER = noClasses()
             .that()

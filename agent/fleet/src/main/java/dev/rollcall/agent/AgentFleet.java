@@ -141,9 +141,9 @@ public final class AgentFleet {
 
         Registry agent = discovery.registry();
         agents[number] = agent;
-        return agent.table().ready().compose(ready -> {
+        return agent.table().status().ready().compose(ready -> {
             // An outage makes agents do both on the processors of their own hosts. Here those are the voters'.
-            agent.table().stopProbing();
+            agent.table().review().stopProbing();
             discovery.stopSavingLists();
             IntStream.range(0, GROUP)
                     .forEach(i -> agent.table().subscribe(service(number + size / 2, i), new Client()));
@@ -171,9 +171,10 @@ public final class AgentFleet {
     private Future<?> register(int agent, ServiceDefinition.Builder instance) {
         ServiceDefinition definition = instance.build();
         LocalServices services = agents[agent].services();
-        return services.register(definition, false)
-                .compose(saved ->
-                        services.awaitWritten(definition.name(), String.valueOf(definition.id()), WRITE_TIMEOUT_MS));
+        return services.registrar()
+                .register(definition, false, "")
+                .compose(saved -> services.instances()
+                        .awaitWritten(definition.name(), String.valueOf(definition.id()), WRITE_TIMEOUT_MS));
     }
 
     private void change(boolean common) throws InterruptedException {
@@ -195,7 +196,7 @@ public final class AgentFleet {
         for (Registry agent : agents) {
             while (agent.table().freshness() != Freshness.CURRENT
                     || TimeUnit.MILLISECONDS.toNanos(agent.table().ageMs()) > System.nanoTime() - sinceNanos
-                    || agent.services().list().await().stream()
+                    || agent.services().instances().list().await().stream()
                             .anyMatch(service -> service.state() != RegistrationState.REGISTERED)) {
                 if (System.nanoTime() - sinceNanos > TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS)) {
                     return;
@@ -210,7 +211,8 @@ public final class AgentFleet {
         int before = release;
         release = before + 1;
         forEachAgent(number -> forEachInstance(i -> register(number, instance(number, i, release))
-                .compose(added -> agents[number].services().deregister(service(number, i), id(i, before)))));
+                .compose(added ->
+                        agents[number].services().registrar().deregister(service(number, i), id(i, before), ""))));
         complete.await();
     }
 

@@ -52,7 +52,7 @@ import dev.rollcall.common.heap.PauseLimit;
 import dev.rollcall.common.platform.Platform;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.model.HostPort;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.TableStatus;
 import dev.rollcall.registry.table.records.Freshness;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.sqlite.DataDirectory;
@@ -235,7 +235,7 @@ public final class Agent {
                 connection -> OwnUsers.atMember(connection, role, config.auth().agent()));
         Discovery discovery = new Discovery(vertx, config, metrics, dns, ownAddresses, role, probes, connections.max());
         Backend own = discovery.ownBackend();
-        FirstList firstList = new FirstList(vertx, discovery.registry().table());
+        FirstList firstList = new FirstList(vertx, discovery.table());
         BackendHealth health = new BackendHealth(
                 own, role, HEALTH_TIMEOUT, recovery::text, discovery::checkProblem, network::problem, firstList::await);
         return new Components(role, health, probes, discovery);
@@ -360,14 +360,14 @@ public final class Agent {
         Backend guarded = discovery.guard(role.backend());
         gate.open(EtcdGrpcService.of(guarded, maxBytes, config.listen().reflection(), calls, discovery::addServices));
         discovery.start();
-        listed.start(discovery.registry().services());
+        listed.start(discovery.instances());
         pidFile().ifPresent(file -> drainOnSignal(discovery, file));
         reloader.start(discovery::reconfigure);
         role.followAddress(address -> discovery.addressChanged(address, role.seenAs()));
-        EndpointTable table = discovery.registry().table();
+        TableStatus table = discovery.table();
         outageTimer = OutageWatch.start(vertx, role, table, network);
         if (config.identity().role() == ConfiguredRole.CLIENT) {
-            IdleCheck.startForClient(vertx, () -> table.snapshot().holdsAll());
+            IdleCheck.startForClient(vertx, table::holdsAll);
         }
         serving = created;
         // A gateway whose unit is ordered after this one has to start during an outage too.
@@ -393,9 +393,8 @@ public final class Agent {
         boolean handled = Signals.handle("USR1", () -> {
             log.info("SIGUSR1: draining all services until the agent restarts");
             discovery
-                    .registry()
-                    .services()
-                    .drainUntilRestart(null, false)
+                    .modes()
+                    .drainUntilRestart(null, false, "")
                     .onFailure(cause -> log.warn("the store has not confirmed the drain yet: {}", cause.getMessage()));
         });
         if (handled) {

@@ -52,7 +52,10 @@ import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.local.Handover;
+import dev.rollcall.registry.local.LocalInstances;
+import dev.rollcall.registry.local.LocalModes;
 import dev.rollcall.registry.local.LocalNode;
+import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.LocalServicesOptions;
 import dev.rollcall.registry.local.Reconfiguration;
 import dev.rollcall.registry.model.AgentIdentity;
@@ -64,6 +67,7 @@ import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.OnDemand;
 import dev.rollcall.registry.table.Protection;
 import dev.rollcall.registry.table.SavedLists;
+import dev.rollcall.registry.table.TableStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Router;
@@ -147,8 +151,8 @@ final class Discovery {
         AccessPolicy policy = new AccessPolicy(
                 config.auth().anonymous(), users.lendsAgent(), config.auth().readPermission(), userNames);
         this.gate = new Gate(vertx, policy, ofAgent, metrics);
-        this.capacity =
-                new RegistryCapacity(agentId, role::holdsStore, () -> registry().table());
+        this.capacity = new RegistryCapacity(
+                agentId, role::holdsStore, () -> registry().table().all());
         KeyValue store = store(vertx, capacity.guard(own), role);
         Backend ofLookups = users.lookups();
         KeyValue lookups = ofLookups == null ? store : store(vertx, ofLookups, role);
@@ -168,9 +172,9 @@ final class Discovery {
         this.catalog = catalog(vertx, config, role, users, table);
         HeapPool pool = HeapPool.ofThisProcess();
 
-        pool.add(Part.REGISTRATIONS, registry.services()::heapBytes);
+        pool.add(Part.REGISTRATIONS, registry.services().instances()::heapBytes);
         pool.add(Part.CATALOG, () -> catalog.status().bytes());
-        this.history = new History(vertx, store, agentId, mayHoldStore, table);
+        this.history = new History(vertx, store, agentId, mayHoldStore, table.all());
         MemberList members = new MemberList(own, probes);
         LocalNode node = registry.services().node();
         node.configure(configured.node())
@@ -180,11 +184,12 @@ final class Discovery {
         KeyValue heartbeats = new EtcdKeyValue(new EtcdClient(vertx, capacity.guard(own)));
         RemoteOperations.Stores stores = new RemoteOperations.Stores(store, lookups, heartbeats, members::get);
         this.operations = new RemoteOperations(vertx, config, role, registry, history, stores, self, gate, metrics);
-        pool.add(Part.TABLE, () -> table.heapBytes() + table.sites().heapBytes() + operations.importedBytes());
+        pool.add(Part.TABLE, () -> table.status().heapBytes() + table.sites().heapBytes() + operations.importedBytes());
         // Blocking queries and event streams leave an eighth of the connections to other requests.
         long maxWaiting = maxConnections - maxConnections / 8;
         BlockingQueries blockingQueries = new BlockingQueries((int) Math.min(BlockingQueries.MAX, maxWaiting));
-        NodeChecks checks = new NodeChecks(operations.nodes(), self, registry.services());
+        NodeChecks checks =
+                new NodeChecks(operations.nodes(), self, registry.services().instances());
         long valueBytes = HeapShares.ofThisProcess().consulValueBytes();
         this.consulKeys =
                 new KvRoutes(vertx, gate, users.consul(), table, catalog, checks, agentId, blockingQueries, valueBytes);
@@ -219,6 +224,7 @@ final class Discovery {
             long maxWaiting,
             LimitMetrics limits) {
         EndpointTable table = registry.table();
+        LocalServices services = registry.services();
         Registrar registrar = operations.registrar();
         NodeList nodes = operations.nodes();
         var names = dns.serve(
@@ -231,19 +237,29 @@ final class Discovery {
                 role::holdsStore,
                 all -> xds == null ? null : xds.describe(all),
                 consulKeys::warnOfRestart);
+        var ownViews = new DiscoveryRoutes.Views(
+                table,
+                table.status(),
+                table.suspects(),
+                services.instances(),
+                services.checks().problems(),
+                services.site(),
+                services.handover());
         DiscoveryRoutes lists = new DiscoveryRoutes(
-                registry, registrar, catalog, names, view, DiscoveryRoutes.Limits.of(maxWaiting), gate);
+                ownViews, registrar, catalog, names, view, DiscoveryRoutes.Limits.of(maxWaiting), gate);
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader(), gate);
+        var consulViews =
+                new ConsulRoutes.Views(table, table.sites(), table.uses(), services.instances(), services.node());
         ConsulRoutes consul = new ConsulRoutes(
-                registry, registrar, operations.external(), nodes, catalog, info, blockingQueries, gate);
-        limits.discovery(lists, registry.services().checkProblems());
+                consulViews, registrar, operations.external(), nodes, catalog, info, blockingQueries, gate);
+        limits.discovery(lists, services.checks().problems());
         limits.consul(consul, consulKeys, blockingQueries);
         limits.history(history, historyRoutes);
         limits.catalog(catalog);
-        limits.table(table);
-        limits.capacity(table, capacity, role::holdsStore);
-        limits.protection(table);
-        limits.sites(table);
+        limits.table(table.all());
+        limits.capacity(table.status(), capacity, role::holdsStore);
+        limits.protection(table.all(), table.review());
+        limits.sites(table.all());
         lookups.addAll(List.of(operations.registration(), lists.lookup(), consul.lookup()));
         return List.of(
                 lists::mountOn,
@@ -251,8 +267,8 @@ final class Discovery {
                 consul::mountOn,
                 consulKeys::mountOn,
                 dns.httpRoute(gate)::mountOn,
-                new SiteRoutes(table, catalog, operations.reader(), gate)::mountOn,
-                new ForecastRoutes(table, catalog, operations.agentRoutes(), gate)::mountOn,
+                new SiteRoutes(table, table.sites(), catalog, operations.reader(), gate)::mountOn,
+                new ForecastRoutes(table.status(), table.sites(), catalog, operations.agentRoutes(), gate)::mountOn,
                 operations::mountOn);
     }
 
@@ -273,7 +289,7 @@ final class Discovery {
         VoterClient voter = new VoterClient(
                 vertx, role::upstream, config.tls().members(), heap.forwardedQueries(), users.lookupToken());
         long maxInstances = heap.catalogBytes() / Catalog.INSTANCE_BYTES;
-        return new Catalog(vertx, table, config.discovery().catalog(), maxInstances, voter);
+        return new Catalog(vertx, table.all(), config.discovery().catalog(), maxInstances, voter);
     }
 
     private static void limitTable(EndpointTable table, AgentConfig config, AgentRole role) {
@@ -301,7 +317,7 @@ final class Discovery {
                 new VertxEventLoop(vertx),
                 lookups,
                 loop -> new Probes(loop, HostResolver.ofSuspects(vertx)::resolve));
-        return Registry.create(vertx, store, hosts, self, options, table);
+        return Registry.create(new VertxEventLoop(vertx), store, loop -> new Probes(loop, hosts), self, table, options);
     }
 
     /** Returns the number of configured health checks. */
@@ -332,6 +348,18 @@ final class Discovery {
     /** Executes the calls of this agent as its user. */
     Backend ownBackend() {
         return own;
+    }
+
+    TableStatus table() {
+        return registry.table().status();
+    }
+
+    LocalInstances instances() {
+        return registry.services().instances();
+    }
+
+    LocalModes modes() {
+        return registry.services().modes();
     }
 
     Gate gate() {
@@ -382,11 +410,11 @@ final class Discovery {
         if (savedLists != null) {
             savedLists.start();
         }
-        registry.table().ready().onSuccess(ready -> gate.learnOwnAccess());
+        registry.table().status().ready().onSuccess(ready -> gate.learnOwnAccess());
         history.start();
-        operations.start(registry.table());
+        operations.start(registry.table().status());
         if (protection) {
-            history.restoreLosses(registry.table());
+            history.restoreLosses(registry.table().all(), registry.table().suspects());
         }
     }
 
@@ -422,7 +450,7 @@ final class Discovery {
     /** Returns why health checks cannot run; null if they can. */
     @Nullable
     String checkProblem() {
-        ProbeProblems.Current problem = registry.services().checkProblems().current();
+        ProbeProblems.Current problem = registry.services().checks().problems().current();
         return problem == null ? null : problem.text();
     }
 
@@ -437,7 +465,7 @@ final class Discovery {
             operations.nodes().selfChanged();
         }
         registry.services().setHostAddress(address, ContainerNat.HERE.ofInstances(address, seenAs));
-        registry.table().setHidden(new LocalBridges(hostAddress, seenAs));
+        registry.table().review().setHidden(new LocalBridges(hostAddress, seenAs));
         operations.setSeenAs(seenAs);
         if (address == null || HostAddress.isLoopback(address)) {
             return;

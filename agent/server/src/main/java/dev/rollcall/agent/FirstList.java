@@ -1,8 +1,7 @@
 package dev.rollcall.agent;
 
 import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.table.TableStatus;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -22,11 +21,11 @@ final class FirstList {
     private static final long POLL_MS = 10;
 
     private final Vertx vertx;
-    private final EndpointTable table;
+    private final TableStatus table;
     private final AtomicBoolean begun = new AtomicBoolean();
     private volatile boolean over;
 
-    FirstList(Vertx vertx, EndpointTable table) {
+    FirstList(Vertx vertx, TableStatus table) {
         this.vertx = vertx;
         this.table = table;
     }
@@ -40,9 +39,7 @@ final class FirstList {
     }
 
     private Future<Void> poll(long remainingMs) {
-        if (over
-                || (table.ready().succeeded() && !table.freshness().isAtBest(Freshness.STALE))
-                || isRefusal(table.storeError())) {
+        if (over || (table.ready().succeeded() && !table.isStale()) || isRefusal(table.storeError())) {
             over = true;
             return Future.succeededFuture();
         }

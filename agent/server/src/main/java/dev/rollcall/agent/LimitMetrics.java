@@ -18,8 +18,10 @@ import dev.rollcall.agent.member.etcd.common.StoreViews;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.model.Doubt;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.AllServices;
 import dev.rollcall.registry.table.Sites;
+import dev.rollcall.registry.table.TableReview;
+import dev.rollcall.registry.table.TableStatus;
 import dev.rollcall.registry.table.Targets;
 import dev.rollcall.storage.sqlite.SnapshotCounts;
 import java.util.Locale;
@@ -85,14 +87,15 @@ record LimitMetrics(Metrics metrics) {
     }
 
     /** Metrics of the endpoint table. */
-    void table(EndpointTable table) {
+    void table(AllServices all) {
+        TableStatus table = all.status();
         metrics.gauge("rollcall_table_bytes", table::heapBytes)
                 .help("Estimated memory of all instances that this agent holds.");
         metrics.gauge("rollcall_table_limit_bytes", table::maxBytes).help("Memory above which instances are left out.");
         metrics.flag("rollcall_table_holds_all", table::holdsAll)
                 .help("1 if this agent holds all services, 0 if it holds those in use.");
         metrics.gauge("rollcall_table_services", table::heldServices).help("Services that this agent holds.");
-        metrics.gauge("rollcall_table_omitted_instances", () -> table.snapshot().omittedInstances())
+        metrics.gauge("rollcall_table_omitted_instances", () -> all.snapshot().omittedInstances())
                 .help("Instances that are missing in the lists of this agent because of that limit.");
         metrics.counter("rollcall_table_ignored_records_total", table::ignoredRecords)
                 .help("Instance records that were invalid or above the limits of a registration.");
@@ -101,7 +104,7 @@ record LimitMetrics(Metrics metrics) {
     }
 
     /** Metrics of the registry as a voter holds it. */
-    void capacity(EndpointTable table, RegistryCapacity capacity, BooleanSupplier voter) {
+    void capacity(TableStatus table, RegistryCapacity capacity, BooleanSupplier voter) {
         metrics.gauge("rollcall_registry_instances", () -> voter.getAsBoolean() ? table.ordinaryInstances() : 0)
                 .help("Instances that count towards the capacity of this voter; 0 on a client agent.");
         DoubleSupplier fitting = () -> voter.getAsBoolean() ? RegistryCapacity.of(table) : 0;
@@ -112,10 +115,10 @@ record LimitMetrics(Metrics metrics) {
     }
 
     /** Metrics of the protection against mass loss. */
-    void protection(EndpointTable table) {
-        metrics.gauge("rollcall_protected_services", () -> table.snapshot().protectedServices())
+    void protection(AllServices all, TableReview review) {
+        metrics.gauge("rollcall_protected_services", () -> all.snapshot().protectedServices())
                 .help("Services that lost most of their instances at once, which are kept as suspect.");
-        metrics.gauge("rollcall_suspect_instances", () -> table.snapshot().suspects())
+        metrics.gauge("rollcall_suspect_instances", () -> all.snapshot().suspects())
                 .help("Instances that lost their registration together and are kept in endpoint lists.");
         metrics.series(
                         "rollcall_unconfirmed_instances",
@@ -123,41 +126,41 @@ record LimitMetrics(Metrics metrics) {
                         () -> Stream.of(Doubt.Reason.values())
                                 .filter(reason -> reason != Doubt.Reason.NONE)
                                 .collect(Collectors.toMap(Doubt.Reason::text, reason ->
-                                        (double) table.doubts().unconfirmed(reason))))
+                                        (double) review.doubts().unconfirmed(reason))))
                 .help("Suspects, and instances of services in use whose records the store cannot confirm.");
         metrics.gauge("rollcall_unreachable_instances", () ->
-                        (double) table.doubts().unreachable())
+                        (double) review.doubts().unreachable())
                 .help("Unconfirmed instances whose last probe by this agent has failed.");
-        metrics.gauge("rollcall_kept_instances", () -> (double) table.keptInstances())
+        metrics.gauge("rollcall_kept_instances", () -> (double) all.snapshot().keptInstances())
                 .help("Failing instances that get traffic under a rule of 'rollcall protect'.");
-        metrics.counter("rollcall_probes_total", () -> (double) table.probes())
+        metrics.counter("rollcall_probes_total", () -> (double) review.probes())
                 .help("TCP connections that this agent has attempted to unconfirmed endpoints.");
     }
 
     /** Metrics of the other sites. The series of a site end with its link. */
-    void sites(EndpointTable table) {
-        Sites sites = table.sites();
-        bySite("rollcall_site_link_up", table, site -> sites.lagMs(site) == 0 ? 1 : 0)
+    void sites(AllServices all) {
+        Sites sites = all.sites();
+        bySite("rollcall_site_link_up", sites, site -> sites.lagMs(site) == 0 ? 1 : 0)
                 .help("1 while the copies of a site are current, else 0.");
-        bySite("rollcall_site_lag_seconds", table, site -> sites.lagMs(site) / 1e3)
+        bySite("rollcall_site_lag_seconds", sites, site -> sites.lagMs(site) / 1e3)
                 .help("Age of the copies of a site; 0 while its link is up.");
-        bySite("rollcall_site_incomplete", table, site -> sites.isIncomplete(site) ? 1 : 0)
+        bySite("rollcall_site_incomplete", sites, site -> sites.isIncomplete(site) ? 1 : 0)
                 .help("1 if the importer or this agent leaves out instances of a site at its limit, else 0.");
-        bySite("rollcall_site_bytes", table, sites::heapBytes)
+        bySite("rollcall_site_bytes", sites, sites::heapBytes)
                 .help("Estimated memory of the copies of a site that this agent holds.");
-        bySite("rollcall_site_limit_bytes", table, site -> sites.bytesPerSite())
+        bySite("rollcall_site_limit_bytes", sites, site -> sites.bytesPerSite())
                 .help("Memory above which copies of a site are left out.");
-        DoubleSupplier failingOver = () -> table.snapshot().withFailover().stream()
+        DoubleSupplier failingOver = () -> all.snapshot().withFailover().stream()
                 .filter(view -> !view.failover().isEmpty())
                 .count();
         metrics.gauge("rollcall_failover_services", failingOver).help("Services whose lists include another site.");
     }
 
-    private Metrics.Family bySite(String name, EndpointTable table, ToDoubleFunction<String> value) {
+    private Metrics.Family bySite(String name, Sites sites, ToDoubleFunction<String> value) {
         return metrics.series(
                 name,
                 "site",
-                () -> table.directory().links().keySet().stream()
+                () -> sites.directory().links().keySet().stream()
                         .collect(Collectors.toMap(site -> site, value::applyAsDouble)));
     }
 

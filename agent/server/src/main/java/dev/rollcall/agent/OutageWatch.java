@@ -3,8 +3,7 @@ package dev.rollcall.agent;
 import dev.rollcall.agent.api.http.StoreErrors;
 import dev.rollcall.agent.base.net.LostNetwork;
 import dev.rollcall.common.store.NotAdmittedException;
-import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.table.TableStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Vertx;
@@ -18,12 +17,12 @@ import org.slf4j.LoggerFactory;
  * Logs outages of the store and, on a voter, of other members. The components that detect an outage log their attempts at
  * debug level, so that each outage is reported once.
  */
-record OutageWatch(AgentRole role, EndpointTable table, LostNetwork network, OutageLog outages) {
+record OutageWatch(AgentRole role, TableStatus table, LostNetwork network, OutageLog outages) {
     private static final Logger log = LoggerFactory.getLogger(OutageWatch.class);
     private static final long INTERVAL_MS = 1_000;
 
     /** Starts a check every second and returns the timer's ID. */
-    static long start(Vertx vertx, AgentRole role, EndpointTable table, LostNetwork network) {
+    static long start(Vertx vertx, AgentRole role, TableStatus table, LostNetwork network) {
         OutageWatch watch = new OutageWatch(role, table, network, new OutageLog());
         return vertx.setPeriodic(INTERVAL_MS, id -> watch.check());
     }
@@ -56,7 +55,7 @@ record OutageWatch(AgentRole role, EndpointTable table, LostNetwork network, Out
         Throwable failure = table.storeError();
         if (failure != null) {
             unavailable.put("store", failure.getMessage() + " (" + advice(failure) + ")");
-        } else if (table.ready().succeeded() && table.freshness().isAtBest(Freshness.STALE)) {
+        } else if (table.ready().succeeded() && table.isStale()) {
             unavailable.put("store", "no quorum has confirmed the lists (" + storeAdvice() + ")");
         }
         for (OutageLog.Line line : outages.update(System.nanoTime(), unavailable)) {

@@ -36,13 +36,16 @@ import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.imports.AbandonedImports;
 import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.LocalNode;
+import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.Presence;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.sites.SiteImporters;
 import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.table.Sites;
+import dev.rollcall.registry.table.StandaloneTable;
+import dev.rollcall.registry.table.TableStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonArray;
@@ -98,9 +101,10 @@ final class RemoteOperations {
         this.reader = stores.reader();
         EventLoop loop = new VertxEventLoop(vertx);
         EndpointTable table = registry.table();
+        LocalServices services = registry.services();
         long maxBytes = HeapShares.ofThisProcess().agentListBytes();
-        ExternalServices definitions = new ExternalServices(loop, reader, table);
-        ExternalChecker checker = new ExternalChecker(registry.services(), definitions);
+        ExternalServices definitions = new ExternalServices(loop, reader, table.all(), table.barrier());
+        ExternalChecker checker = new ExternalChecker(services.external(), definitions);
         VanishedAgents agents = new VanishedAgents(loop, stores.own(), maxBytes);
         HeapPool pool = HeapPool.ofThisProcess();
         pool.add(Part.EXTERNAL_SERVICES, checker::heapBytes);
@@ -112,42 +116,51 @@ final class RemoteOperations {
         history.whileRecorder(elected -> agents.start(), agents::stop);
         AbandonedImports imports = new AbandonedImports(loop, stores.own());
         history.whileRecorder(elected -> imports.start(), imports::stop);
-        ActiveFailovers failovers = new ActiveFailovers(new TimedStore(loop, stores.own()), table);
+        ActiveFailovers failovers = new ActiveFailovers(new TimedStore(loop, stores.own()), table.all());
         history.whileRecorder(failovers::start, failovers::stop);
         this.deletions = new Deletions(
                 new TimedStore(loop, stores.own()), () -> role.holdsStore() || history.isRecorder(), history::offer);
         history.whileRecorder(elected -> deletions.start(), () -> {});
-        this.sites = importers(loop, stores.own(), table);
+        this.sites = importers(loop, stores.own(), table.sites());
         AgentConfig.Credentials user = config.auth().agent();
         String zone = config.discovery().zone();
         Supplier<String> roleName = () -> role.holdsStore() ? "voter" : "client";
         Presence.Self listed = new Presence.Self(user == null ? "" : user.user(), zone, Version.ROLLCALL, roleName);
-        this.presence = new Presence(registry.services(), table, listed);
-        InstanceRequests requests = new InstanceRequests(loop, reader, registry.services(), table);
-        this.heartbeats = new HeartbeatInstances(loop, stores.heartbeats(), reader, table, RemoteOperations::probes);
-        this.registrar =
-                new Registrar(registry, requests, heartbeats, config.identity().agentId(), zone);
+        this.presence = services.newPresence(table.uses(), table::expireUses, listed);
+        String agent = config.identity().agentId();
+        InstanceRequests requests =
+                new InstanceRequests(loop, reader, agent, services.instances(), services.modes(), table.barrier());
+        this.heartbeats =
+                new HeartbeatInstances(loop, stores.heartbeats(), reader, table.barrier(), RemoteOperations::probes);
+        var local = new Registrar.Local(
+                services.instances(),
+                services.registrar(),
+                services.checks(),
+                services.modes(),
+                services.node(),
+                services.site());
+        this.registrar = new Registrar(local, table, table.barrier(), requests, heartbeats, agent, zone);
         Supplier<Future<JsonArray>> members = () -> membersAreAgents()
                 .compose(yes -> yes ? stores.members().get() : Future.succeededFuture(new JsonArray()));
         if (!config.discovery().datacenter().isEmpty()) {
-            registry.services().site().expect(config.discovery().datacenter(), reader);
+            services.site().expect(config.discovery().datacenter(), reader);
             if (role.holdsStore()) {
-                table.ready().onSuccess(ready -> registry.services().site().nameCluster(stores.own()));
+                table.status().ready().onSuccess(ready -> services.site().nameCluster(stores.own()));
             }
         }
         this.agentRoutes = new AgentListRoutes(
-                new AgentList(reader, loop::currentTimeMillis, maxBytes), presence, members, table, gate);
-        this.node = registry.services().node();
+                new AgentList(reader, loop::currentTimeMillis, maxBytes),
+                presence,
+                members,
+                table,
+                table.status(),
+                gate);
+        this.node = services.node();
         this.nodes = new NodeList(
-                loop,
-                reader,
-                new ServerList(members, loop::nanoTime),
-                self,
-                () -> table.freshness() != Freshness.CURRENT,
-                maxBytes);
+                loop, reader, new ServerList(members, loop::nanoTime), self, table.status()::isOutdated, maxBytes);
         this.external =
                 new ExternalRegistrar(registrar, definitions, new ExternalNodes(loop, reader, definitions), nodes);
-        this.instanceRoutes = new InstanceRoutes(registrar, external, new Rules(registry.table()), gate);
+        this.instanceRoutes = new InstanceRoutes(registrar, external, new Rules(table, table.barrier()), gate);
         metrics.gauge("rollcall_agents_alive", agents::alive)
                 .help("Agents that renew their lease; 0 unless this agent records the history.");
         metrics.gauge("rollcall_agents_vanished", agents::vanished)
@@ -169,17 +182,16 @@ final class RemoteOperations {
         return new Probes(loop, HostResolver.ofSuspects(loop.vertx())::resolve);
     }
 
-    private SiteImporters importers(EventLoop loop, KeyValue store, EndpointTable table) {
-
-        Function<KeyValue, EndpointTable> newTable =
-                other -> EndpointTable.of(config.discovery().protection(), loop, other, RemoteOperations::probes);
+    private SiteImporters importers(EventLoop loop, KeyValue store, Sites linked) {
+        Function<KeyValue, StandaloneTable> newTable =
+                other -> new StandaloneTable(config.discovery().protection(), loop, other, RemoteOperations::probes);
         // Each revision takes space in the state file, and in the index on the heap.
         long quota = config.limits().member().quotaBackendBytes();
         long bytesPerHour = Math.min(quota / 4, HeapShares.ofThisProcess().heapBytes() / 2);
         SiteConnector connector = new SiteConnector(loop.vertx());
         String agent = config.identity().agentId();
         var options = new SiteImporters.Options(agent, this::mayImport, connector::connect, newTable, bytesPerHour);
-        return new SiteImporters(loop, store, table, options);
+        return new SiteImporters(loop, store, linked, options);
     }
 
     private boolean mayImport() {
@@ -236,7 +248,7 @@ final class RemoteOperations {
     }
 
     /** A cluster without services, client agents and settings of nodes has no keys of its own. Until then, the member list names its agents. */
-    void start(EndpointTable table) {
+    void start(TableStatus table) {
         Runnable nodeChanged = () -> {
             nodes.selfChanged();
             if (!node.state().equals(NodeState.NONE)) {

@@ -12,7 +12,10 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.fixture.MainClassesOnly;
+import dev.rollcall.registry.local.LocalServices;
+import dev.rollcall.registry.table.AllServices;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Handler;
@@ -202,11 +205,18 @@ class AgentRulesTest {
                     AGENT + "eureka..")
             .should()
             .dependOnClassesThat()
-            .belongToAnyOf(TableSnapshot.class)
-            .orShould()
-            .callMethod(EndpointTable.class, "subscribeAll", Runnable.class)
-            .orShould()
-            .callMethod(EndpointTable.class, "snapshot");
+            .belongToAnyOf(TableSnapshot.class, AllServices.class);
+
+    @ArchTest
+    static final ArchRule ONLY_THE_WIRING_NAMES_THE_WHOLE_REGISTRY = noClasses()
+            .that()
+            .resideInAPackage(AGENT + ".")
+            .and()
+            .doNotBelongToAnyOf(Discovery.class, RemoteOperations.class)
+            .should()
+            .dependOnClassesThat()
+            .belongToAnyOf(Registry.class, EndpointTable.class, LocalServices.class)
+            .because("a class gets the view that it uses");
 
     @ArchTest
     static final ArchRule KEYS_AND_SESSIONS_KNOW_NO_HTTP = noClasses()

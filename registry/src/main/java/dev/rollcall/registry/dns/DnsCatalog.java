@@ -1,7 +1,7 @@
 package dev.rollcall.registry.dns;
 
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.AllServices;
 import io.vertx.core.Future;
 import java.util.List;
 
@@ -24,7 +24,7 @@ public interface DnsCatalog {
     }
 
     /** Answers from a table that holds all services. */
-    static DnsCatalog of(EndpointTable table) {
+    static DnsCatalog of(AllServices table) {
         return new TableNames(table::snapshot);
     }
 }

@@ -1,6 +1,5 @@
 package dev.rollcall.registry.dns;
 
-import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.records.Freshness;
@@ -29,11 +28,6 @@ public final class DnsResolver {
     private final AtomicIntegerArray rotations;
 
     private final BiFunction<String, String, Future<Lookup.Found>> services;
-
-    /** @param ttlSeconds TTL of records while the table is current */
-    public DnsResolver(DnsZone zone, EndpointTable table, int ttlSeconds) {
-        this(zone, table, DnsCatalog.of(table), ttlSeconds);
-    }
 
     /** Creates a resolver that needs no table of all services. */
     public DnsResolver(DnsZone zone, Lookup lookup, DnsCatalog catalog, int ttlSeconds) {

@@ -5,7 +5,6 @@ import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.local.ExternalRegistration;
 import dev.rollcall.registry.local.ExternalService;
-import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.mirror.StoreSource;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Footprint;
@@ -49,7 +48,7 @@ public final class ExternalChecker {
 
     private static final int MAX_KEY_LENGTH = ExternalService.PREFIX.length() + 2 * DnsLabel.MAX_LENGTH + 1;
 
-    private final LocalServices local;
+    private final ExternalRegistration.Factory local;
     private final KeyValue store;
     private final EventLoop loop;
     private final ExternalServices services;
@@ -58,14 +57,14 @@ public final class ExternalChecker {
     private volatile @Nullable Term term;
 
     /** @param local provides the probes and the user of this agent */
-    public ExternalChecker(LocalServices local, ExternalServices services) {
+    public ExternalChecker(ExternalRegistration.Factory local, ExternalServices services) {
         this(local, services, 2 * Footprint.maxRegistrationBytes());
     }
 
-    ExternalChecker(LocalServices local, ExternalServices services, long maxBytes) {
+    ExternalChecker(ExternalRegistration.Factory local, ExternalServices services, long maxBytes) {
         this.local = local;
-        this.store = ExternalRegistration.storeOf(local);
-        this.loop = ExternalRegistration.loopOf(local);
+        this.store = local.store();
+        this.loop = local.loop();
         this.services = services;
         this.maxBytes = maxBytes;
     }
@@ -226,7 +225,7 @@ public final class ExternalChecker {
             abandoned.remove(key);
             String name = service.service();
             String id = service.id();
-            checked.computeIfAbsent(key, absent -> new ExternalRegistration(local, service, () -> expire(name, id)))
+            checked.computeIfAbsent(key, absent -> local.create(service, () -> expire(name, id)))
                     .define(service, List.of(elected, new Compare(key, pair.modRevision())));
         }
 

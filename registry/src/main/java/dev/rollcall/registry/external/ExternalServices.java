@@ -29,7 +29,8 @@ import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.AllServices;
+import dev.rollcall.registry.table.ReadBarrier;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,13 +61,15 @@ public final class ExternalServices {
 
     private final EventLoop loop;
     private final TimedStore store;
-    private final EndpointTable table;
+    private final AllServices table;
+    private final ReadBarrier barrier;
 
     /** @param store reads definitions and records */
-    public ExternalServices(EventLoop loop, KeyValue store, EndpointTable table) {
+    public ExternalServices(EventLoop loop, KeyValue store, AllServices table, ReadBarrier barrier) {
         this.loop = loop;
         this.store = new TimedStore(loop, store);
         this.table = table;
+        this.barrier = barrier;
     }
 
     /** What a list says about a definition, which can be large. */
@@ -404,6 +407,6 @@ public final class ExternalServices {
     }
 
     private Future<Void> shown(String service, long revision) {
-        return table.awaitRevision(service, revision, TABLE_TIMEOUT_MS).otherwiseEmpty();
+        return barrier.awaitRevision(service, revision, TABLE_TIMEOUT_MS).otherwiseEmpty();
     }
 }

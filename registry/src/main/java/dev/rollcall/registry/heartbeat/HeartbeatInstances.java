@@ -19,7 +19,7 @@ import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.ReadBarrier;
 import io.vertx.core.Future;
 import java.time.Instant;
 import java.util.List;
@@ -45,7 +45,7 @@ public final class HeartbeatInstances {
     private final EventLoop loop;
     private final KeyValue store;
     private final TimedStore reader;
-    private final EndpointTable table;
+    private final ReadBarrier barrier;
     private final PortGuard guard;
 
     /**
@@ -53,11 +53,11 @@ public final class HeartbeatInstances {
      * @param reader reads the records
      */
     public HeartbeatInstances(
-            EventLoop loop, KeyValue store, KeyValue reader, EndpointTable table, Function<EventLoop, Probes> probes) {
+            EventLoop loop, KeyValue store, KeyValue reader, ReadBarrier barrier, Function<EventLoop, Probes> probes) {
         this.loop = loop;
         this.store = store;
         this.reader = new TimedStore(loop, reader);
-        this.table = table;
+        this.barrier = barrier;
         this.guard = new PortGuard(loop, probes, HeapShares.ofThisProcess().guardedPorts(), this::setPortClosed);
     }
 
@@ -303,7 +303,8 @@ public final class HeartbeatInstances {
     }
 
     private Future<Void> shown(Stored stored, long revision) {
-        return table.awaitRevision(stored.service(), revision, TABLE_TIMEOUT_MS).otherwiseEmpty();
+        return barrier.awaitRevision(stored.service(), revision, TABLE_TIMEOUT_MS)
+                .otherwiseEmpty();
     }
 
     private Instant now() {

@@ -2,7 +2,7 @@ package dev.rollcall.registry.history;
 
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.AllServices;
 import dev.rollcall.registry.table.TableSnapshot;
 import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
@@ -25,10 +25,10 @@ public final class ActiveFailovers {
     private static final long TICK_MS = 500;
 
     private final TimedStore store;
-    private final EndpointTable table;
+    private final AllServices table;
     private volatile KeyValue.@Nullable Compare recorder;
 
-    public ActiveFailovers(TimedStore store, EndpointTable table) {
+    public ActiveFailovers(TimedStore store, AllServices table) {
         this.store = store;
         this.table = table;
     }
@@ -48,7 +48,7 @@ public final class ActiveFailovers {
         if (!elected.equals(recorder)) {
             return;
         }
-        boolean known = table.directory().inUse() && table.freshness() == Freshness.CURRENT;
+        boolean known = table.sites().directory().inUse() && table.status().freshness() == Freshness.CURRENT;
         Future<@Nullable Map<String, String>> step = known ? update(elected, stored) : Future.succeededFuture();
         step.onComplete(done -> store.loop().after(TICK_MS, () -> tick(elected, done.result())));
     }

@@ -5,7 +5,8 @@ import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.AllServices;
+import dev.rollcall.registry.table.Suspects;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -28,18 +29,20 @@ public final class EarlierLosses {
 
     private final TimedStore store;
     private final HistoryReader history;
-    private final EndpointTable table;
+    private final AllServices table;
+    private final Suspects suspects;
     private final long nowMs;
     /** The last event of each instance by its key, newest first. */
     private final Map<String, HistoryEvent> last = new LinkedHashMap<>();
 
     private long lostBytes;
 
-    public EarlierLosses(HistoryReader history, EndpointTable table) {
+    public EarlierLosses(HistoryReader history, AllServices table, Suspects suspects) {
         this.nowMs = history.loop().currentTimeMillis();
         this.store = new TimedStore(history.loop(), history.store());
         this.history = history;
         this.table = table;
+        this.suspects = suspects;
     }
 
     /** Completes the table, which must be ready. */
@@ -78,7 +81,7 @@ public final class EarlierLosses {
     }
 
     private Future<Void> readEvents(@Nullable String service, long before) {
-        long sinceMs = nowMs - EndpointTable.MAX_SUSPECT_MS;
+        long sinceMs = nowMs - Suspects.MAX_SUSPECT_MS;
         Query query = new Query(service, null, sinceMs, Long.MAX_VALUE, before, HistoryReader.MAX_EVENTS);
         return history.read(query).compose(result -> {
             result.events().forEach(event -> last.putIfAbsent(event.change().key(), event));
@@ -103,7 +106,7 @@ public final class EarlierLosses {
         return store.find(InstanceRecord.INSTANCES + service)
                 .compose(key -> key.isPresent() ? Future.succeededFuture(Map.of()) : lostAfter(service, revision - 1))
                 .map(lost -> {
-                    table.restoreLosses(service, lost);
+                    suspects.restoreLosses(service, lost);
                     return null;
                 });
     }

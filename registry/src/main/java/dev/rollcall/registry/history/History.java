@@ -9,7 +9,8 @@ import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.AllServices;
+import dev.rollcall.registry.table.Suspects;
 import dev.rollcall.registry.table.TableSnapshot;
 import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
@@ -67,19 +68,20 @@ public final class History {
      * @param table tells whether there are instances. Before, nothing is written, so that a cluster without services has
      *     no keys of its own
      */
-    public History(Vertx vertx, KeyValue store, String agent, boolean member, EndpointTable table) {
+    public History(Vertx vertx, KeyValue store, String agent, boolean member, AllServices table) {
         this(new VertxEventLoop(vertx), store, agent, member, table);
     }
 
     /** Uses the given loop, for example that of a simulation. */
-    public History(EventLoop loop, KeyValue store, String agent, boolean member, EndpointTable table) {
+    public History(EventLoop loop, KeyValue store, String agent, boolean member, AllServices table) {
         this(loop, store, agent, member ? MEMBER_DELAY : CLIENT_DELAY, LIMITS, () -> revisionWithoutInstances(table));
-        this.ready = table.ready();
+        this.ready = table.status().ready();
     }
 
-    private static long revisionWithoutInstances(EndpointTable table) {
+    private static long revisionWithoutInstances(AllServices table) {
         TableSnapshot snapshot = table.snapshot();
-        if (table.directory().inUse() || !table.directory().links().isEmpty()) {
+        if (table.sites().directory().inUse()
+                || !table.sites().directory().links().isEmpty()) {
             return 0;
         }
         if (snapshot.holdsAll()) {
@@ -104,17 +106,17 @@ public final class History {
     }
 
     /** Adds the instances to a table that were lost together shortly before its start, see {@link EarlierLosses}. */
-    public void restoreLosses(EndpointTable table) {
-        table.ready().onSuccess(ignored -> loop.run(() -> restoreWithRetry(table)));
+    public void restoreLosses(AllServices table, Suspects suspects) {
+        table.status().ready().onSuccess(ignored -> loop.run(() -> restoreWithRetry(table, suspects)));
     }
 
-    private void restoreWithRetry(EndpointTable table) {
-        if (!closed && table.freshness() == Freshness.SAVED) {
-            loop.after(SAVED_LISTS_CHECK_MS, () -> restoreWithRetry(table));
+    private void restoreWithRetry(AllServices table, Suspects suspects) {
+        if (!closed && table.status().freshness() == Freshness.SAVED) {
+            loop.after(SAVED_LISTS_CHECK_MS, () -> restoreWithRetry(table, suspects));
         } else if (!closed) {
-            new EarlierLosses(reader, table)
+            new EarlierLosses(reader, table, suspects)
                     .restore()
-                    .onFailure(unavailable -> loop.after(RETRY_MS, () -> restoreWithRetry(table)));
+                    .onFailure(unavailable -> loop.after(RETRY_MS, () -> restoreWithRetry(table, suspects)));
         }
     }
 

@@ -67,7 +67,7 @@ final class CrashDetector {
         this.registration = registration;
     }
 
-    /** See {@link LocalServices#connect}. */
+    /** See {@link LocalChecks#connect}. */
     Runnable connect(Runnable disconnect) {
         ServiceDefinition definition = registration.definition();
         if (definition.port() == 0 || definition.checks().stream().allMatch(CheckDefinition::setsTag)) {

@@ -14,11 +14,31 @@ public final class ExternalRegistration {
     private final Registration registration;
     private List<Compare> conditions = List.of();
 
-    /** @param local provides the probes and the user of this agent */
-    public ExternalRegistration(LocalServices local, ExternalService service, Runnable criticalTooLong) {
+    /** Creates registrations with the loop, the store, the probes and the user of this agent. */
+    public static final class Factory {
+        private final Registration.Shared local;
+
+        Factory(Registration.Shared local) {
+            this.local = local;
+        }
+
+        public EventLoop loop() {
+            return local.loop();
+        }
+
+        public KeyValue store() {
+            return local.store();
+        }
+
+        public ExternalRegistration create(ExternalService service, Runnable criticalTooLong) {
+            return new ExternalRegistration(local, service, criticalTooLong);
+        }
+    }
+
+    private ExternalRegistration(Registration.Shared local, ExternalService service, Runnable criticalTooLong) {
         this.node = service.node();
-        Owner owner = new Owner(criticalTooLong, local.shared().owner().drainDelayMs());
-        var shared = local.shared().external(new AgentIdentity(node, 0), addresses, () -> conditions, owner);
+        Owner owner = new Owner(criticalTooLong, local.owner().drainDelayMs());
+        var shared = local.external(new AgentIdentity(node, 0), addresses, () -> conditions, owner);
         this.registration = new Registration(shared, service.definition(), Registration.Source.REQUEST);
     }
 
@@ -33,14 +53,6 @@ public final class ExternalRegistration {
         public Future<Void> save(Registration registration) {
             return Future.succeededFuture();
         }
-    }
-
-    public static EventLoop loopOf(LocalServices local) {
-        return local.shared().loop();
-    }
-
-    public static KeyValue storeOf(LocalServices local) {
-        return local.shared().store();
     }
 
     public String node() {

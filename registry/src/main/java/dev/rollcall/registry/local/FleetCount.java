@@ -3,7 +3,7 @@ package dev.rollcall.registry.local;
 import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.agents.AgentRecord;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.TableReview;
 
 /**
  * Counts the agents of an etcd, which does not tell their number as voters do. The table needs it before an outage, to pace its
@@ -18,13 +18,13 @@ final class FleetCount {
 
     private final EventLoop loop;
     private final KeyValue store;
-    private final EndpointTable table;
+    private final TableReview review;
     private long nextMs = Long.MIN_VALUE;
 
-    FleetCount(EventLoop loop, KeyValue store, EndpointTable table) {
+    FleetCount(EventLoop loop, KeyValue store, TableReview review) {
         this.loop = loop;
         this.store = store;
-        this.table = table;
+        this.review = review;
     }
 
     void refreshIfDue() {
@@ -35,7 +35,7 @@ final class FleetCount {
                 new KeyValue.Range(AgentRecord.PREFIX, AgentRecord.PREFIX + Character.MAX_VALUE, 1, true, 0, true);
         loop.timed(store.sample(records, 0)).onSuccess(sample -> {
             boolean isEtcd = sample.storeId() == 0;
-            table.assumeFleetSize(isEtcd ? sample.keys() / KEYS_PER_AGENT : 0);
+            review.assumeFleetSize(isEtcd ? sample.keys() / KEYS_PER_AGENT : 0);
             nextMs = isEtcd ? loop.monotonicMs() + sample.keys() * MS_PER_KEY : Long.MAX_VALUE;
         });
     }

@@ -36,7 +36,7 @@ final class InstanceModes {
     private String endReason = "";
 
     private @Nullable String agentMaintenance;
-    /** See {@link LocalServices#setTeamMaintenance}. */
+    /** See {@link LocalModes#setTeamMaintenance}. */
     private @Nullable String teamMaintenance;
 
     /** The users of the last requests; empty for this agent, or if there was none. */
@@ -217,7 +217,7 @@ final class InstanceModes {
         onChange.run();
     }
 
-    /** See {@link LocalServices#setTeamMaintenance}. Returns whether anything has changed. */
+    /** See {@link LocalModes#setTeamMaintenance}. Returns whether anything has changed. */
     boolean setTeamMaintenance(@Nullable String reason, String user) {
         if (Objects.equals(teamMaintenance, reason)) {
             return false;

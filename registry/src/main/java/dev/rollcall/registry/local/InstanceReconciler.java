@@ -143,7 +143,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         return refusal;
     }
 
-    /** See {@link LocalServices#awaitWritten}. */
+    /** See {@link LocalInstances#awaitWritten}. */
     Future<Long> awaitWritten(long timeoutMs) {
         if (progress == Progress.SETTLED) {
             return Future.succeededFuture(storedRevision());

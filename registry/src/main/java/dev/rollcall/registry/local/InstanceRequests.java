@@ -14,7 +14,7 @@ import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.ReadBarrier;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.json.DecodeException;
@@ -48,17 +48,22 @@ public final class InstanceRequests {
 
     private final EventLoop loop;
     private final TimedStore store;
-    private final LocalServices local;
-    private final EndpointTable table;
+    private final String agent;
+    private final LocalInstances local;
+    private final LocalModes modes;
+    private final ReadBarrier barrier;
 
     private int open;
 
     /** @param store reads and watches the records */
-    public InstanceRequests(EventLoop loop, KeyValue store, LocalServices local, EndpointTable table) {
+    public InstanceRequests(
+            EventLoop loop, KeyValue store, String agent, LocalInstances local, LocalModes modes, ReadBarrier barrier) {
         this.loop = loop;
         this.store = new TimedStore(loop, store);
+        this.agent = agent;
         this.local = local;
-        this.table = table;
+        this.modes = modes;
+        this.barrier = barrier;
     }
 
     /** Changes the override of an instance. Returns the instance when its owner has saved and applied the change. */
@@ -74,7 +79,7 @@ public final class InstanceRequests {
 
     /** Waits for the drain delay of this agent. */
     public Future<Void> awaitDrainDelay() {
-        return after(local.shared().owner().drainDelayMs());
+        return after(modes.drainDelayMs());
     }
 
     private Future<Void> after(long delayMs) {
@@ -95,7 +100,7 @@ public final class InstanceRequests {
     private Future<Applied> apply(String service, String id, OverrideChange change, StoreWriter writer) {
         return local.find(service, id).compose(own -> {
             if (isOwned(own)) {
-                return local.override(service, id, change).compose(saved -> awaitOwn(service, id));
+                return modes.override(service, id, change).compose(saved -> awaitOwn(service, id));
             }
             return send(service, id, change, "", writer).compose(reply -> {
                 Pair record = reply.record();
@@ -116,11 +121,11 @@ public final class InstanceRequests {
                 .compose(revision -> shown(service, revision))
                 .compose(shown -> local.find(service, id))
                 .map(own -> own.orElseThrow(() -> unknown(service + "/" + id)).instance())
-                .map(instance -> new Applied(instance, local.shared().owner().drainDelayMs()));
+                .map(instance -> new Applied(instance, modes.drainDelayMs()));
     }
 
     private Future<Void> shown(String service, long revision) {
-        return table.awaitRevision(service, revision, TABLE_TIMEOUT_MS).otherwiseEmpty();
+        return barrier.awaitRevision(service, revision, TABLE_TIMEOUT_MS).otherwiseEmpty();
     }
 
     /** Returns the checks of an instance with their current output. */
@@ -166,8 +171,7 @@ public final class InstanceRequests {
                 throw unavailable(MAX_OPEN + " requests wait for other agents: try again");
             }
             open++;
-            String requestId = local.shared().agent().id() + "-"
-                    + Long.toHexString(loop.random().nextLong());
+            String requestId = agent + "-" + Long.toHexString(loop.random().nextLong());
             InstanceRequest request = new InstanceRequest(requestId, change, publicKey, null, 0);
             Exchange exchange = new Exchange(service, id, request, writer);
             exchange.offer();

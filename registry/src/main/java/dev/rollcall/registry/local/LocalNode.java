@@ -103,7 +103,7 @@ public final class LocalNode {
         });
     }
 
-    /** Sets the status of a TTL check, if there is one with this id; see {@link LocalServices#report}. */
+    /** Sets the status of a TTL check, if there is one with this id; see {@link LocalChecks#report}. */
     public Future<Void> report(String id, Status status, String output) {
         return loop.call(() -> {
             NodeState before = state;

@@ -9,7 +9,7 @@ import dev.rollcall.registry.port.KeyValue.LeaseState;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.ClientUses;
 import io.vertx.core.Future;
 import java.time.Instant;
 import java.util.List;
@@ -34,8 +34,11 @@ public final class Presence {
 
     private final EventLoop loop;
     private final Registration.Shared shared;
-    private final LocalServices local;
-    private final EndpointTable table;
+    private final Registrations registrations;
+    private final LocalNode node;
+    private final Handover handover;
+    private final ClientUses clientUses;
+    private final Supplier<Future<Void>> expiry;
     private final Self self;
     private final String key;
     private final Backoff backoff;
@@ -65,16 +68,27 @@ public final class Presence {
      */
     public record Self(String user, String zone, String version, Supplier<String> role) {}
 
-    public Presence(LocalServices local, EndpointTable table, Self self) {
-        this.shared = local.shared();
+    Presence(
+            Registration.Shared shared,
+            Registrations registrations,
+            LocalNode node,
+            Handover handover,
+            FleetCount fleet,
+            ClientUses clientUses,
+            Supplier<Future<Void>> expiry,
+            Self self) {
+        this.shared = shared;
         this.loop = shared.loop();
-        this.local = local;
-        this.table = table;
+        this.registrations = registrations;
+        this.node = node;
+        this.handover = handover;
+        this.clientUses = clientUses;
+        this.expiry = expiry;
         this.self = self;
         this.key = AgentRecord.key(self.user(), shared.agent());
         this.backoff = new Backoff(500, 10_000, loop.random());
         this.notBeforeNanos = loop.nanoTime();
-        this.fleet = new FleetCount(loop, shared.store(), table);
+        this.fleet = fleet;
     }
 
     /** Starts to write the record, unless that has been done. */
@@ -82,11 +96,11 @@ public final class Presence {
         loop.run(() -> {
             if (!started) {
                 started = true;
-                local.handover().awaitAgentRecord(() -> denied || !written.isEmpty());
-                local.registrations().onChange(this::changed);
-                table.uses().onNew(this::usesChanged);
+                handover.awaitAgentRecord(() -> denied || !written.isEmpty());
+                registrations.onChange(this::changed);
+                clientUses.onNew(this::usesChanged);
                 expireUses();
-                if (local.handover().isInherited()) {
+                if (handover.isInherited()) {
                     changed(); // the handover ends with this write
                 }
             }
@@ -100,7 +114,7 @@ public final class Presence {
             if (!started || denied) {
                 return Future.succeededFuture();
             }
-            boolean handsOver = local.handover().beginStop();
+            boolean handsOver = handover.beginStop();
             if (handsOver && shared.leases().handoverLease() == 0) {
                 return leave();
             }
@@ -129,8 +143,8 @@ public final class Presence {
     }
 
     private AgentRecord record() {
-        List<Registration> all = local.registrations().all();
-        List<String> uses = table.uses().names();
+        List<Registration> all = registrations.all();
+        List<String> uses = clientUses.names();
         Stream<String> services = all.stream().map(Registration::service).distinct();
         return new AgentRecord(
                 shared.agent().id(),
@@ -144,7 +158,7 @@ public final class Presence {
                 uses.stream().limit(AgentRecord.MAX_NAMES).toList(),
                 uses.size() > AgentRecord.MAX_NAMES,
                 null,
-                local.node().state(),
+                node.state(),
                 all.stream()
                         .filter(one -> one.reconciler().isInConflict())
                         .map(Registration::name)
@@ -169,7 +183,7 @@ public final class Presence {
     private void expireUses() {
         if (!stopped) {
             fleet.refreshIfDue();
-            table.expireUses().onComplete(done -> usesChanged());
+            expiry.get().onComplete(done -> usesChanged());
             loop.after(EXPIRE_USES_MS, this::expireUses);
         }
     }

@@ -2,7 +2,7 @@ package dev.rollcall.registry.local;
 
 import java.util.List;
 
-/** What {@link LocalServices#reconfigure} has done. Each element is the service and the id of an instance: {@code web/web-1}. */
+/** What {@link LocalRegistrar#reconfigure} has done. Each element is the service and the id of an instance: {@code web/web-1}. */
 public record Reconfiguration(List<String> added, List<String> changed, List<String> removed) {
     public Reconfiguration {
         added = List.copyOf(added);

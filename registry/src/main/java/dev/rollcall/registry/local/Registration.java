@@ -117,7 +117,7 @@ final class Registration {
         /** The store had a record with the name of this agent: that of an earlier run, or of another agent with this name. */
         default void foundOwnName() {}
 
-        /** See {@link dev.rollcall.registry.table.EndpointTable#overrule}. */
+        /** See {@link dev.rollcall.registry.table.TableReview#overrule}. */
         default void overrule(Instance latest, boolean written) {}
     }
 
@@ -299,7 +299,7 @@ final class Registration {
                 declared.address() != null);
     }
 
-    /** See {@link LocalServices#awaitWritten}. */
+    /** See {@link LocalInstances#awaitWritten}. */
     Future<Long> awaitWritten(long timeoutMs) {
         return isStarted() ? reconciler.awaitWritten(timeoutMs) : Future.succeededFuture(0L);
     }
@@ -500,7 +500,7 @@ final class Registration {
                 : recorded;
     }
 
-    /** See {@link LocalServices#connect}. */
+    /** See {@link LocalChecks#connect}. */
     Runnable connect(Runnable disconnect) {
         if (state == State.STOPPED) {
             throw new RequestFailedException(RequestFailedException.Kind.UNAVAILABLE, "the agent stops: try again");

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param drained whether a drain was requested and not undone
  * @param checks state of the TTL checks, by check id
  * @param override the changes by operators. Stored form: a file may have only the maintenance mode, see {@link SavedServices#maintenance}
- * @param teamMaintenance reason of the mode of {@link LocalServices#setTeamMaintenance}; null if it is off
+ * @param teamMaintenance reason of the mode of {@link LocalModes#setTeamMaintenance}; null if it is off
  * @param warmUpStep see {@link WarmUp#step}; the first one also for an instance without a warm-up
  */
 record SavedInstance(

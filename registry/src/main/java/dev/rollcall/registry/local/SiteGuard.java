@@ -5,7 +5,7 @@ import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Sites;
 import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,16 +21,16 @@ public final class SiteGuard {
     private static final long RETRY_MS = 3_000;
 
     private final EventLoop loop;
-    private final EndpointTable table;
+    private final Sites sites;
     private final Runnable onChange;
     private volatile String datacenter = "";
     private volatile @Nullable TimedStore store;
     private volatile @Nullable String refusal;
     private Future<String> name = Future.failedFuture("not read yet");
 
-    SiteGuard(EventLoop loop, EndpointTable table, Runnable onChange) {
+    SiteGuard(EventLoop loop, Sites sites, Runnable onChange) {
         this.loop = loop;
-        this.table = table;
+        this.sites = sites;
         this.onChange = onChange;
     }
 
@@ -38,13 +38,13 @@ public final class SiteGuard {
     public void expect(String given, KeyValue reader) {
         datacenter = given;
         store = new TimedStore(loop, reader);
-        table.sites().onChange(() -> loop.run(() -> name.onComplete(read -> review())));
+        sites.onChange(() -> loop.run(() -> name.onComplete(read -> review())));
     }
 
     /** Gives a cluster without a name the datacenter of this agent, which has to be a voter. Repeats a write that fails. */
     public void nameCluster(KeyValue writer) {
         loop.run(() -> {
-            if (table.directory().name().isEmpty() && SiteDirectory.isAllowedName(datacenter)) {
+            if (sites.directory().name().isEmpty() && SiteDirectory.isAllowedName(datacenter)) {
                 List<KeyValue.Op> puts = List.of(
                         new KeyValue.Put(SiteDirectory.NAME_KEY, datacenter, 0),
                         new KeyValue.Put(SiteDirectory.IN_USE_KEY, "true", 0));
@@ -84,7 +84,7 @@ public final class SiteGuard {
             name = reader.find(SiteDirectory.NAME_KEY)
                     .map(found -> found.map(KeyValue.Pair::value).orElse(""))
                     .recover(cause -> cause instanceof KeyValueException error && error.isDenied()
-                            ? Future.succeededFuture(table.directory().name())
+                            ? Future.succeededFuture(sites.directory().name())
                             : Future.failedFuture(cause))
                     .map(this::apply);
         }
@@ -92,7 +92,7 @@ public final class SiteGuard {
     }
 
     private void review() {
-        if (name.isComplete() && !table.directory().name().equals(name.result())) {
+        if (name.isComplete() && !sites.directory().name().equals(name.result())) {
             name = Future.failedFuture("outdated");
             // After a failure, the registrations repeat the read.
             decided().onComplete(read -> onChange.run());

@@ -20,8 +20,8 @@ import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.StandaloneTable;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.nio.ByteBuffer;
@@ -108,7 +108,7 @@ final class CopyWriter {
      * @param isReachable whether this site can use the address of an instance
      * @param isVerified whether the table holds the site of the link, and not another cluster at its addresses
      */
-    record Source(EndpointTable table, Predicate<Instance> isReachable, BooleanSupplier isVerified) {}
+    record Source(StandaloneTable table, Predicate<Instance> isReachable, BooleanSupplier isVerified) {}
 
     /**
      * @param writes make the copies of a service equal to the source
@@ -222,7 +222,8 @@ final class CopyWriter {
             return;
         }
         Set<String> services = new HashSet<>(stored.services.keySet());
-        source().ifPresent(source -> source.table().snapshot().services().forEach(view -> services.add(view.name())));
+        source().ifPresent(source ->
+                source.table().all().snapshot().services().forEach(view -> services.add(view.name())));
         if (state instanceof TakingOver pass) {
             pass.unvisited().addAll(services);
             // A site without services has no write that would end the pass.
@@ -256,12 +257,12 @@ final class CopyWriter {
     }
 
     /** Gives the table the copies whose source has vanished, so that a mass loss stays protected under a new importer. */
-    private Future<?> recoverLosses(EndpointTable table, String service) {
+    private Future<?> recoverLosses(StandaloneTable table, String service) {
         Set<String> missing = new HashSet<>(copiesOf(service).keySet());
-        table.snapshot().service(service).instances().stream()
+        table.all().snapshot().service(service).instances().stream()
                 .filter(one -> one.status() != Status.STARTING)
                 .forEach(one -> missing.remove(one.id()));
-        if (missing.isEmpty() || table.snapshot().isIncomplete(service)) {
+        if (missing.isEmpty() || table.all().snapshot().isIncomplete(service)) {
             return Future.succeededFuture();
         }
         Map<Instance, Long> lost = new LinkedHashMap<>();
@@ -276,7 +277,9 @@ final class CopyWriter {
                 lost.put(copy, 0L);
             }
         };
-        return shared.store.read(range, collect).onSuccess(read -> table.addLosses(service, lost));
+        return shared.store
+                .read(range, collect)
+                .onSuccess(read -> table.suspects().addLosses(service, lost));
     }
 
     private Future<Void> write(String service) {
@@ -286,7 +289,8 @@ final class CopyWriter {
         if (source().filter(source -> !source.isVerified().getAsBoolean()).isPresent()) {
             return Future.failedFuture(new ReconcileQueue.Outdated());
         }
-        ServiceView view = source().map(source -> source.table().snapshot().service(service))
+        ServiceView view = source().map(
+                        source -> source.table().all().snapshot().service(service))
                 .orElseGet(() -> ServiceView.of(service, 0, List.of()));
         // Endpoints come first, so that no list is empty in between.
         List<Instance> wanted = source().stream()

@@ -11,7 +11,7 @@ import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.StandaloneTable;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
@@ -160,13 +160,13 @@ final class LinkSession {
     }
 
     private Running copy(Running last, CopyWriter.Source source) {
-        EndpointTable table = source.table();
+        StandaloneTable table = source.table();
         table.resize(shared.bytesPerSite());
         writer.follow(source);
         long backlogMs = writer.backlogMs();
         if (backlogMs < GRACE_MS && (writer.hasCaughtUp() || last.isUp())) {
-            long currentMs = loop.currentTimeMillis() - Math.max(table.ageMs(), backlogMs);
-            return Running.up(currentMs, table.snapshot().incompleteServices());
+            long currentMs = loop.currentTimeMillis() - Math.max(table.lookup().ageMs(), backlogMs);
+            return Running.up(currentMs, table.all().snapshot().incompleteServices());
         }
         return last.behind(writer.problem());
     }
@@ -209,7 +209,7 @@ final class LinkSession {
         String content = report.encode();
         long nowMs = loop.currentTimeMillis();
         List<Op> writes = new ArrayList<>();
-        if (!next.equals(shared.table.directory().links().get(site))) {
+        if (!next.equals(shared.sites.directory().links().get(site))) {
             writes.add(new Put(SiteDirectory.LINKS + site, next.encode().encode(), 0));
         }
         boolean upToDate = reported.filter(last -> last.content().equals(content))

@@ -132,7 +132,7 @@ final class SiteImporter {
     }
 
     private boolean isUnreadable() {
-        LinkState state = shared.table.directory().links().get(site);
+        LinkState state = shared.sites.directory().links().get(site);
         return state != null && LinkProblem.isUnreadable(LinkProblem.decode(state));
     }
 

@@ -5,7 +5,8 @@ import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Sites;
+import dev.rollcall.registry.table.StandaloneTable;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +22,7 @@ public final class SiteImporters {
 
     final EventLoop loop;
     final TimedStore store;
-    final EndpointTable table;
+    final Sites sites;
     final Options options;
 
     private final Map<String, SiteImporter> importers = new TreeMap<>();
@@ -39,7 +40,7 @@ public final class SiteImporters {
             String agent,
             BooleanSupplier mayImport,
             Function<SiteLink, Future<Connection>> connector,
-            Function<KeyValue, EndpointTable> newTable,
+            Function<KeyValue, StandaloneTable> newTable,
             long bytesPerHour) {}
 
     /**
@@ -50,12 +51,12 @@ public final class SiteImporters {
     public record Connection(KeyValue store, Predicate<Instance> isReachable, Runnable close) {}
 
     /** Has to precede the start of the table. */
-    public SiteImporters(EventLoop loop, KeyValue store, EndpointTable table, Options options) {
+    public SiteImporters(EventLoop loop, KeyValue store, Sites sites, Options options) {
         this.loop = loop;
         this.store = new TimedStore(loop, store);
-        this.table = table;
+        this.sites = sites;
         this.options = options;
-        table.sites().onChange(() -> loop.run(this::review));
+        sites.onChange(() -> loop.run(this::review));
     }
 
     /** Returns the memory of the instances that this agent reads from other sites. */
@@ -84,22 +85,22 @@ public final class SiteImporters {
 
     /** The tables of the voters also need room for the suspects, and for the site of each copy. */
     long bytesPerSite() {
-        return Math.min(table.sites().bytesPerSite() / 4 * 3, bytesPerHour() / 4);
+        return Math.min(sites.bytesPerSite() / 4 * 3, bytesPerHour() / 4);
     }
 
     private void review() {
-        Set<String> sites = table.directory().links().keySet();
+        Set<String> linked = sites.directory().links().keySet();
         if (closed || !options.mayImport().getAsBoolean()) {
             closeAll();
         } else {
-            sites.forEach(site -> importers.computeIfAbsent(site, name -> new SiteImporter(this, name)));
+            linked.forEach(site -> importers.computeIfAbsent(site, name -> new SiteImporter(this, name)));
         }
         // An importer ends with the definition of its link. It restores a state that was deleted with the instances.
-        importers.values().removeIf(one -> !sites.contains(one.site) && one.closeIfUndefined());
+        importers.values().removeIf(one -> !linked.contains(one.site) && one.closeIfUndefined());
         importers.values().forEach(SiteImporter::tick);
         heapBytes =
                 importers.values().stream().mapToLong(SiteImporter::heapBytes).sum();
-        if (!ticking && !closed && !(sites.isEmpty() && importers.isEmpty())) {
+        if (!ticking && !closed && !(linked.isEmpty() && importers.isEmpty())) {
             ticking = true;
             loop.after(TICK_MS, () -> {
                 ticking = false;

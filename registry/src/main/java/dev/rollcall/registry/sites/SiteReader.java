@@ -5,13 +5,11 @@ import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.mirror.MovedPrefix;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.OnDemand;
+import dev.rollcall.registry.table.StandaloneTable;
 import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import java.util.List;
@@ -60,13 +58,13 @@ final class SiteReader {
     /** The connection is being opened, or that has failed. */
     private record Connecting() implements State {}
 
-    private record Listing(EndpointTable table) implements State {}
+    private record Listing(StandaloneTable table) implements State {}
 
     /** The table has had a complete list, and reconnects by itself. */
-    private record Listed(EndpointTable table, long sinceMs) implements State {}
+    private record Listed(StandaloneTable table, long sinceMs) implements State {}
 
     /** Another cluster has responded. The table is never copied again, because it could keep those instances as suspects. */
-    private record Foreign(EndpointTable table, LinkProblem problem) implements State {}
+    private record Foreign(StandaloneTable table, LinkProblem problem) implements State {}
 
     private record Closed() implements State {}
 
@@ -94,17 +92,17 @@ final class SiteReader {
             return;
         }
         KeyValue readOnly = new MovedPrefix(store, SiteDirectory.PREFIX, readableKey(link));
-        EndpointTable table = shared.options.newTable().apply(readOnly).withMaxBytes(shared.bytesPerSite());
+        StandaloneTable table = shared.options.newTable().apply(readOnly);
         if (!link.services().isEmpty()) {
-            table.onDemand(new OnDemand(() -> true, true, Set.copyOf(link.services()), null));
+            table.holdOnly(Set.copyOf(link.services()));
         }
-        table.ofSite(site, (value, instance) -> SiteCopy.atWanAddress(instance), services -> {
+        table.ofSite(site, shared.bytesPerSite(), services -> {
             loop.run(this::verify);
             onChange.accept(services);
         });
         state = new Listing(table);
         readGeneration = -1;
-        table.ready().onSuccess(ready -> listed());
+        table.status().ready().onSuccess(ready -> listed());
         readDirectory(table).onComplete(read -> {
             if (state instanceof Listing) {
                 table.start();
@@ -112,8 +110,8 @@ final class SiteReader {
         });
     }
 
-    private Future<?> readDirectory(EndpointTable table) {
-        long generation = table.version() == null ? 0 : generationOf(table);
+    private Future<?> readDirectory(StandaloneTable table) {
+        long generation = table.lookup().version() == null ? 0 : generationOf(table);
         readMs = loop.monotonicMs();
         reading = new TimedStore(loop, connection.result().store())
                 .get(SiteDirectory.LINKS + site, SiteDirectory.NAME_KEY)
@@ -129,8 +127,8 @@ final class SiteReader {
         return reading;
     }
 
-    private static long generationOf(EndpointTable table) {
-        return Objects.requireNonNull(table.version()).generation();
+    private static long generationOf(StandaloneTable table) {
+        return Objects.requireNonNull(table.lookup().version()).generation();
     }
 
     /** Notices that another cluster has taken the addresses of the link, or that the site is back. */
@@ -154,11 +152,11 @@ final class SiteReader {
         }
     }
 
-    private SiteDirectory directory(EndpointTable table) {
-        return link.services().isEmpty() ? table.directory() : lastRead;
+    private SiteDirectory directory(StandaloneTable table) {
+        return link.services().isEmpty() ? table.lookup().directory() : lastRead;
     }
 
-    private boolean knowsDirectory(EndpointTable table) {
+    private boolean knowsDirectory(StandaloneTable table) {
         return link.services().isEmpty() || readGeneration == generationOf(table);
     }
 
@@ -176,7 +174,7 @@ final class SiteReader {
     }
 
     void close() {
-        table().ifPresent(EndpointTable::close);
+        table().ifPresent(StandaloneTable::close);
         state = new Closed();
         connection.onSuccess(opened -> loop.run(opened.close()));
     }
@@ -190,16 +188,16 @@ final class SiteReader {
     }
 
     long heapBytes() {
-        return table().map(EndpointTable::heapBytes).orElse(0L);
+        return table().map(table -> table.status().heapBytes()).orElse(0L);
     }
 
     long omittedInstances() {
         return table().stream()
-                .mapToLong(table -> table.snapshot().omittedInstances())
+                .mapToLong(table -> table.all().snapshot().omittedInstances())
                 .sum();
     }
 
-    private Optional<EndpointTable> table() {
+    private Optional<StandaloneTable> table() {
         if (state instanceof Foreign foreign) {
             return Optional.of(foreign.table());
         }
@@ -211,7 +209,7 @@ final class SiteReader {
 
     /** Returns why the table is not current; empty if it is, or if its first list is on the way. */
     Optional<LinkProblem> problem() {
-        Throwable failure = table().map(EndpointTable::storeError).orElse(connection.cause());
+        Throwable failure = table().map(table -> table.status().storeError()).orElse(connection.cause());
         if (failure instanceof KeyValueException refused
                 && (refused.isDenied() || refused.code() == GrpcStatus.UNAUTHENTICATED)) {
             return misconfigured("the site refuses the link (" + refused.getMessage()
@@ -226,7 +224,7 @@ final class SiteReader {
         return state instanceof Listed listed ? problemOf(listed) : Optional.empty();
     }
 
-    private Optional<LinkProblem> mismatch(EndpointTable table) {
+    private Optional<LinkProblem> mismatch(StandaloneTable table) {
         SiteDirectory other = directory(table);
         if (other.links().containsKey(site)) {
             return misconfigured(
@@ -240,14 +238,14 @@ final class SiteReader {
     }
 
     private Optional<LinkProblem> problemOf(Listed listed) {
-        EndpointTable table = listed.table();
+        StandaloneTable table = listed.table();
         for (String service : link.services()) {
-            if (!table.holds(service)) {
+            if (!table.status().holds(service)) {
                 return misconfigured("the site does not deliver " + service + ": check the permissions of the link");
             }
         }
-        boolean silent =
-                table.freshness() != Freshness.CURRENT && loop.monotonicMs() - listed.sinceMs() > FIRST_PROBE_MS;
+        boolean silent = table.status().freshness() != Freshness.CURRENT
+                && loop.monotonicMs() - listed.sinceMs() > FIRST_PROBE_MS;
         return silent ? unreadable("it does not respond") : Optional.empty();
     }
 

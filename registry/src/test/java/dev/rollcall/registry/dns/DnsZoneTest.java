@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -39,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DnsZoneTest {
     private final Vertx vertx = Vertx.vertx();
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx);
-    private final EndpointTable table = new EndpointTable(vertx, store);
+    private final EndpointTable table = Tables.unprotected(vertx, store);
     private final DnsZone zone = new DnsZone(DnsZone.DEFAULT_DOMAIN);
 
     @BeforeEach
@@ -55,7 +56,7 @@ class DnsZoneTest {
         put(Records.instance("sick", "s1", "10.0.0.9", Status.CRITICAL));
         put(Records.instance("web", "web-10-9-0-2-80", "10.0.0.1", Status.PASSING));
         table.start();
-        Await.value(table.ready());
+        Await.value(table.status().ready());
     }
 
     @AfterEach
@@ -118,12 +119,12 @@ class DnsZoneTest {
             awaitTable();
             assertEquals(expected, data(resolve(target, asked)), status.text());
         }
-        DnsResolver withoutLists = new DnsResolver(zone, new EndpointTable(vertx, store), 0);
+        DnsResolver withoutLists = resolver(zone, Tables.unprotected(vertx, store), 0);
         assertEquals(expected, data(withoutLists.resolveShort(target, asked)));
-        EndpointTable empty = new EndpointTable(vertx, new InMemoryKeyValue(vertx));
+        EndpointTable empty = Tables.unprotected(vertx, new InMemoryKeyValue(vertx));
         empty.start();
-        Await.value(empty.ready());
-        DnsResolver withoutInstance = new DnsResolver(zone, empty, 0);
+        Await.value(empty.status().ready());
+        DnsResolver withoutInstance = resolver(zone, empty, 0);
         assertEquals(expected, data(withoutInstance.resolveShort(target, asked)));
         for (String above = target; !above.isEmpty(); above = above.substring(above.indexOf('.') + 1)) {
             assertEquals(
@@ -222,7 +223,7 @@ class DnsZoneTest {
         assertEquals(List.of("ns.rollcall."), data(resolve("rollcall.", DnsRecordType.NS)));
         assertEquals(List.of("10.0.0.5"), data(resolve("ns.rollcall.", DnsRecordType.A)));
         assertEquals(
-                "ns.rollcall. hostmaster.rollcall. " + table.snapshot().index() + " 3600 600 86400 0",
+                "ns.rollcall. hostmaster.rollcall. " + table.all().snapshot().index() + " 3600 600 86400 0",
                 data(resolve("rollcall.", DnsRecordType.SOA)).get(0));
         assertEquals(List.of("\"RFC8482\" \"\""), data(resolve("orders", DnsRecordType.ANY)));
     }
@@ -246,7 +247,7 @@ class DnsZoneTest {
     void rotatesAnswers() {
         put("o4", "10.0.0.4", Status.PASSING, "a");
         awaitTable();
-        DnsResolver resolver = new DnsResolver(zone, table, 0);
+        DnsResolver resolver = resolver(zone, table, 0);
         for (String first : List.of("10.0.0.1", "10.0.0.4", "10.0.0.1")) {
             // Clients alternate A and AAAA queries, and still have to be distributed over all endpoints.
             assertEquals(
@@ -264,7 +265,7 @@ class DnsZoneTest {
         put(Records.instance("named", "n4", "DB.example.com.", Status.PASSING));
         put(Records.instance("named", "n5", "db5.example.com", Status.PASSING));
         awaitTable();
-        DnsResolver resolver = new DnsResolver(zone, table, 0);
+        DnsResolver resolver = resolver(zone, table, 0);
         for (String host : List.of("db", "db3", "db5", "db")) {
             for (DnsRecordType type : List.of(DnsRecordType.A, DnsRecordType.AAAA)) {
                 assertEquals(List.of(host + ".example.com."), data(resolver.resolveShort("named", type)));
@@ -351,10 +352,10 @@ class DnsZoneTest {
 
     @Test
     void failsForInstancesThatTableLeavesOut() {
-        EndpointTable small = new EndpointTable(vertx, store).withMaxBytes(1);
+        EndpointTable small = Tables.unprotected(vertx, store).withMaxBytes(1);
         small.start();
-        Await.value(small.ready());
-        DnsResolver resolver = new DnsResolver(zone, small, 0);
+        Await.value(small.status().ready());
+        DnsResolver resolver = resolver(zone, small, 0);
         for (String name : List.of("orders", "canary.orders", "_orders._tcp")) {
             assertEquals(
                     DnsResponseCode.SERVFAIL,
@@ -392,7 +393,7 @@ class DnsZoneTest {
     }
 
     private void awaitTable() {
-        Await.value(table.awaitRevision(store.revision(), 10_000));
+        Await.value(table.barrier().awaitRevision(store.revision(), 10_000));
     }
 
     @Test
@@ -406,7 +407,7 @@ class DnsZoneTest {
     }
 
     private DnsAnswer resolve(String name, DnsRecordType type) {
-        return new DnsResolver(zone, table, 0).resolveShort(name, type);
+        return resolver(zone, table, 0).resolveShort(name, type);
     }
 
     private void put(String id, String address, Status status, String inZone, String... tags) {
@@ -433,8 +434,8 @@ class DnsZoneTest {
         return new QueryData(
                 (site, service) -> table.site(site).find(service),
                 table.directory(),
-                DnsCatalog.of(table),
-                table.snapshot().index());
+                DnsCatalog.of(table.all()),
+                table.all().snapshot().index());
     }
 
     @Test
@@ -584,5 +585,9 @@ class DnsZoneTest {
                 .forEach(srv -> sums[srv.contains("new") ? 1 : 0] +=
                         Math.ceil(Double.parseDouble(srv.split(" ", -1)[1]) / 256));
         assertEquals(percent, 100 * sums[1] / (sums[0] + sums[1]), Math.min(percent, 100 - percent) / 20.0);
+    }
+
+    private static DnsResolver resolver(DnsZone names, EndpointTable lists, int ttlSeconds) {
+        return new DnsResolver(names, lists, DnsCatalog.of(lists.all()), ttlSeconds);
     }
 }

@@ -268,7 +268,7 @@ class ExternalServicesTest {
     }
 
     private ExternalChecker check(Agent agent, long maxBytes) {
-        ExternalChecker checker = new ExternalChecker(agent.services, agent.external, maxBytes);
+        ExternalChecker checker = new ExternalChecker(agent.services.external(), agent.external, maxBytes);
         checker.start(new KeyValue.Compare(ELECTION, 0));
         cluster.advance(ofSeconds(5));
         return checker;
@@ -405,7 +405,7 @@ class ExternalServicesTest {
 
     private History candidate(String name, BooleanSupplier member) throws IOException {
         Agent agent = cluster.start(name);
-        History history = new History(agent.loop, cluster.store, name, true, agent.table);
+        History history = new History(agent.loop, cluster.store, name, true, agent.table.all());
         history.preferMembers(member, () -> Future.succeededFuture(true));
         history.electAlsoIf(agent.external::exist);
         history.whileRecorder(agent.checker::start, agent.checker::stop);

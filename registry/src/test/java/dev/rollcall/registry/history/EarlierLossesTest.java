@@ -8,13 +8,14 @@ import dev.rollcall.registry.election.RecorderElection.Delay;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
-import dev.rollcall.registry.fixture.VertxHosts;
+import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.history.HistoryReader.Query;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Protection;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
@@ -46,16 +47,16 @@ class EarlierLossesTest {
         leases.forEach(store::expire);
         register("reduced", Status.PASSING, "d");
         awaitEvents(13 + 13 + 1);
-        Await.value(running.confirmLosses("confirmed"));
+        Await.value(running.suspects().confirmLosses("confirmed", "", store));
 
         EndpointTable started = table();
         EventLoop loop = new VertxEventLoop(vertx);
-        Await.value(loop.call(() -> new EarlierLosses(reader, started).restore()));
-        Await.until("the suspects are listed", () -> started.snapshot().protectedServices() > 0);
+        Await.value(loop.call(() -> new EarlierLosses(reader, started.all(), started.suspects()).restore()));
+        Await.until("the suspects are listed", () -> started.all().snapshot().protectedServices() > 0);
 
         assertEquals("[lost [a, b, c], reduced [d]]", show(started));
-        ServiceView lost = started.snapshot().service("lost");
-        assertEquals(running.snapshot().service("lost").instances(), lost.instances());
+        ServiceView lost = started.all().snapshot().service("lost");
+        assertEquals(running.all().snapshot().service("lost").instances(), lost.instances());
         assertEquals(3, lost.suspects());
     }
 
@@ -73,20 +74,20 @@ class EarlierLossesTest {
 
         EndpointTable started = table();
         EventLoop loop = new VertxEventLoop(vertx);
-        Await.value(loop.call(() -> new EarlierLosses(reader, started).restore()));
-        Await.until("the suspects are listed", () -> started.snapshot().protectedServices() > 0);
+        Await.value(loop.call(() -> new EarlierLosses(reader, started.all(), started.suspects()).restore()));
+        Await.until("the suspects are listed", () -> started.all().snapshot().protectedServices() > 0);
 
         assertEquals(
                 List.of("b", "c", "d"),
-                started.snapshot().service("lost").endpoints().stream()
+                started.all().snapshot().service("lost").endpoints().stream()
                         .map(Instance::id)
                         .toList());
     }
 
     private EndpointTable table() {
-        EndpointTable table = EndpointTable.withProtection(vertx, store, new VertxHosts());
+        EndpointTable table = Tables.of(Protection.ON, vertx, store);
         table.start();
-        Await.value(table.ready());
+        Await.value(table.status().ready());
         return table;
     }
 
@@ -107,7 +108,7 @@ class EarlierLossesTest {
     }
 
     private static String show(EndpointTable table) {
-        return table.snapshot().services().stream()
+        return table.all().snapshot().services().stream()
                 .map(service -> service.name() + " "
                         + service.instances().stream().map(Instance::id).toList())
                 .toList()

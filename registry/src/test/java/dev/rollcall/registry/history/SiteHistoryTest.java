@@ -8,6 +8,7 @@ import dev.rollcall.registry.election.RecorderElection.Delay;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.history.RecordingSession.Limits;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.AgentIdentity;
@@ -38,13 +39,13 @@ class SiteHistoryTest {
     private final Vertx vertx = Vertx.vertx();
     private final EventLoop loop = new VertxEventLoop(vertx);
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx);
-    private final EndpointTable table = new EndpointTable(vertx, store);
+    private final EndpointTable table = Tables.unprotected(vertx, store);
 
     @BeforeEach
     void startTable() {
         table.sites().configure("dc1", 64 << 20, new OnDemand(() -> false, false, Set.of(), null));
         table.start();
-        Await.value(table.ready());
+        Await.value(table.status().ready());
     }
 
     @AfterEach
@@ -127,7 +128,7 @@ class SiteHistoryTest {
         copy("y");
         link(LinkState.Phase.UP, "");
         store.put(SiteDirectory.DEFAULTS_KEY, RULE);
-        Await.until("all fail over", () -> table.snapshot().withFailover().size() > ActiveFailovers.MAX_KEYS);
+        Await.until("all fail over", () -> table.all().snapshot().withFailover().size() > ActiveFailovers.MAX_KEYS);
         start();
         awaitEvents("x", 1);
         assertEquals(List.of(), events("y"));
@@ -160,7 +161,7 @@ class SiteHistoryTest {
         AtomicLong begin = new AtomicLong(store.revision());
         History history =
                 new History(loop, store, "a", new Delay(0, 5), new Limits(100, 60_000), () -> begin.getAndSet(0));
-        ActiveFailovers failovers = new ActiveFailovers(new TimedStore(loop, store), table);
+        ActiveFailovers failovers = new ActiveFailovers(new TimedStore(loop, store), table.all());
         history.whileRecorder(failovers::start, failovers::stop);
         history.start();
         return history;

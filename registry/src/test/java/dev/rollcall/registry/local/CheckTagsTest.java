@@ -60,7 +60,7 @@ class CheckTagsTest {
     }
 
     private void register(ServiceDefinition.Builder service) {
-        owner.get(agent -> agent.services.register(service.build(), false));
+        owner.get(agent -> agent.services.registrar().register(service.build(), false, ""));
         cluster.advance(ofSeconds(1));
     }
 
@@ -68,7 +68,7 @@ class CheckTagsTest {
     private String after(Outcome outcome) {
         cluster.tagOutcome = outcome;
         cluster.advance(ofSeconds(2).plusMillis(200));
-        return reader.table.snapshot().service("db").instances().stream()
+        return reader.table.all().snapshot().service("db").instances().stream()
                 .map(one -> one.status().text() + " " + one.tags())
                 .collect(Collectors.joining("; "));
     }
@@ -103,7 +103,7 @@ class CheckTagsTest {
         register(db("d1").check(role())
                 .check(CheckDefinition.of(new CheckAction.Ttl(ofSeconds(4))).tag("primary")));
         assertEquals(STANDBY, after(Outcome.PASS));
-        owner.get(agent -> agent.services.report("db", "d1", "service:d1:tag:2", Status.PASSING, ""));
+        owner.get(agent -> agent.services.checks().report("db", "d1", "service:d1:tag:2", Status.PASSING, ""));
         assertEquals(PRIMARY, after(Outcome.PASS));
         assertEquals(STANDBY, after(Outcome.PASS));
     }
@@ -126,7 +126,7 @@ class CheckTagsTest {
         cluster.store.down(true);
         after(Outcome.FAIL);
         cluster.tagOutcome = Outcome.INCONCLUSIVE;
-        owner.services.deregister("db", "d1");
+        owner.services.registrar().deregister("db", "d1", "");
         register(db("d1").check(role()));
         cluster.advance(ofSeconds(11));
         cluster.store.down(false);
@@ -143,7 +143,8 @@ class CheckTagsTest {
 
     @Test
     void overridesAndWriteBacksNeitherSetNorRemoveIt() {
-        owner.get(agent -> agent.services.register(db("d1").tag("primary").build(), true));
+        owner.get(agent ->
+                agent.services.registrar().register(db("d1").tag("primary").build(), true, ""));
         assertEquals(STANDBY, after(Outcome.FAIL));
         override(List.of("blue", "Primary"));
         assertEquals("passing [blue]", after(Outcome.FAIL));
@@ -180,7 +181,7 @@ class CheckTagsTest {
 
     @Test
     void externalInstanceHasItOnlyWhileItIsChecked() {
-        owner.get(agent -> agent.services.deregister("db", "d1"));
+        owner.get(agent -> agent.services.registrar().deregister("db", "d1", ""));
         ExternalService service =
                 new ExternalService(db("x").withoutPortCheck().check(role()).build(), "rds", "", "");
         reader.get(agent -> agent.external.register("db", "x", earlier -> service, cluster.writer));

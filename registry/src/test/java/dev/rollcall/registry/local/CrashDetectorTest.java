@@ -51,7 +51,7 @@ class CrashDetectorTest {
     }
 
     private void register(ServiceDefinition.Builder definition) {
-        agent.get(own -> own.services.register(definition.build(), false));
+        agent.get(own -> own.services.registrar().register(definition.build(), false, ""));
     }
 
     private void probesFind(Outcome outcome) {
@@ -59,7 +59,7 @@ class CrashDetectorTest {
     }
 
     private Future<Runnable> tryConnect() {
-        return agent.call(own -> own.services.connect("web", "w", () -> disconnects++));
+        return agent.call(own -> own.services.checks().connect("web", "w", () -> disconnects++));
     }
 
     /** Connects while the port accepts connections. */
@@ -90,9 +90,9 @@ class CrashDetectorTest {
         probesFind(Outcome.PASS);
         register(web(80).check(HEARTBEAT));
         assertEquals(Status.CRITICAL, statusAfter(ofSeconds(3)));
-        agent.get(own -> own.services.report("web", "w", "beat", Status.CRITICAL, "warming up"));
+        agent.get(own -> own.services.checks().report("web", "w", "beat", Status.CRITICAL, "warming up"));
         assertTrue(reason().endsWith("warming up"), reason());
-        agent.get(own -> own.services.report("web", "w", "beat", Status.PASSING, ""));
+        agent.get(own -> own.services.checks().report("web", "w", "beat", Status.PASSING, ""));
         assertEquals(Status.PASSING, statusAfter(ofSeconds(3)));
     }
 
@@ -123,7 +123,7 @@ class CrashDetectorTest {
         var web = web(80).check(
                         CheckDefinition.of(CheckAction.parse("http://:80/")).interval(ofSeconds(30)));
         probesFind(Outcome.PASS);
-        agent.get(own -> own.services.deregister("web", "w"));
+        agent.get(own -> own.services.registrar().deregister("web", "w", ""));
         register(web);
         for (Runnable announce : List.<Runnable>of(() -> register(web), this::tryConnect)) {
             Runnable closed = connect();
@@ -144,7 +144,7 @@ class CrashDetectorTest {
         var web = web(80).check(
                         CheckDefinition.of(CheckAction.parse("http://:80/")).interval(ofSeconds(30)));
         probesFind(Outcome.PASS);
-        agent.get(own -> own.services.deregister("web", "w"));
+        agent.get(own -> own.services.registrar().deregister("web", "w", ""));
         register(web);
         assertEquals(Status.PASSING, statusAfter(ofSeconds(1)));
         probesFind(Outcome.FAIL);
@@ -180,10 +180,10 @@ class CrashDetectorTest {
 
     @Test
     void crashCountsAtOnceIfTheAgentLearnsItsAddressAfterTheConnection() {
-        agent.services.setHostAddress(null);
+        agent.services.setHostAddress(null, "");
         probesFind(Outcome.PASS);
         Runnable closed = connect();
-        agent.services.setHostAddress("10.0.0.1");
+        agent.services.setHostAddress("10.0.0.1", "");
         cluster.advance(ofMillis(100));
         probesFind(Outcome.REFUSED);
         closed.run();

@@ -29,7 +29,7 @@ class FullStoreTest {
         reader = cluster.start("reader");
         for (int port = 1; port <= 3; port++) {
             ServiceDefinition web = web("w" + port, port);
-            owner.get(agent -> agent.services.register(web, false));
+            owner.get(agent -> agent.services.registrar().register(web, false, ""));
         }
         assertEquals(List.of("w1 passing", "w2 passing", "w3 passing"), listed());
         cluster.store.full(true);
@@ -46,7 +46,7 @@ class FullStoreTest {
 
     private List<String> listed() {
         cluster.advance(ofSeconds(20));
-        return reader.table.snapshot().service("web").instances().stream()
+        return reader.table.all().snapshot().service("web").instances().stream()
                 .map(instance -> instance.id() + " " + instance.status().text())
                 .toList();
     }
@@ -63,7 +63,7 @@ class FullStoreTest {
 
     @Test
     void drainSucceeds() {
-        owner.get(agent -> agent.services.drainAndWait(null));
+        owner.get(agent -> agent.services.modes().drainAndWait(null, ""));
         assertEquals(List.of(), listed());
     }
 
@@ -83,7 +83,7 @@ class FullStoreTest {
 
     @Test
     void instanceThatHasMovedLeavesItsOldAddress() {
-        owner.get(agent -> agent.services.register(web("w1", 81), false));
+        owner.get(agent -> agent.services.registrar().register(web("w1", 81), false, ""));
         assertEquals(List.of("w2 passing", "w3 passing"), listed());
     }
 

@@ -112,7 +112,7 @@ class HandoverTest {
         for (int port = 1; port <= 3; port++) {
             ServiceDefinition more =
                     ServiceDefinition.named("web").id("w" + port).port(port).build();
-            agent.get(own -> own.services.register(more, false));
+            agent.get(own -> own.services.registrar().register(more, false, ""));
         }
         Agent watching = cluster.start("watching");
         announce();
@@ -120,8 +120,8 @@ class HandoverTest {
         Agent listing = cluster.start("listing");
         cluster.store.expire(lease());
         cluster.advance(ofSeconds(1));
-        assertEquals(List.of(), watching.table.snapshot().service("web").instances());
-        assertEquals(List.of(), listing.table.snapshot().service("web").instances());
+        assertEquals(List.of(), watching.table.all().snapshot().service("web").instances());
+        assertEquals(List.of(), listing.table.all().snapshot().service("web").instances());
     }
 
     @Test
@@ -175,7 +175,7 @@ class HandoverTest {
         cluster.recovery = ofSeconds(15);
         ServiceDefinition app =
                 ServiceDefinition.named("app").id("a").port(81).check(HEARTBEAT).build();
-        agent.get(own -> own.services.register(app, false));
+        agent.get(own -> own.services.registrar().register(app, false, ""));
         agent.get(own -> own.services.node().addCheck(HEARTBEAT.build()));
         agent.get(own -> own.services
                 .node()
@@ -229,14 +229,14 @@ class HandoverTest {
 
     @Test
     void lastingDrainStaysAndADrainUntilTheRestartEnds() throws IOException {
-        agent.get(own -> own.services.drainUntilRestart(null, true));
+        agent.get(own -> own.services.modes().drainUntilRestart(null, true, ""));
         announce();
         stop();
         start(WEB);
         assertEquals(List.of("draining", "passing"), statuses(KEY));
 
-        agent.get(own -> own.services.drain(null));
-        agent.get(own -> own.services.drainUntilRestart(null, false));
+        agent.get(own -> own.services.modes().drain(null, ""));
+        agent.get(own -> own.services.modes().drainUntilRestart(null, false, ""));
         announce();
         stop();
         start(WEB);

@@ -127,12 +127,14 @@ class InstanceRequestsTest {
         Agent owner = cluster.start("owner", WEB);
         Agent other = cluster.start("other");
         other.get(override(set(Part.DRAIN, null)));
-        assertEquals("because", owner.get(agent -> agent.services.list()).get(0).maintenance());
-        owner.get(agent -> agent.services.setMaintenance("web", "w1", false, ""));
+        assertEquals(
+                "because",
+                owner.get(agent -> agent.services.instances().list()).get(0).maintenance());
+        owner.get(agent -> agent.services.modes().setMaintenance("web", "w1", false, "", ""));
         assertEquals(Status.PASSING, web().status());
 
-        owner.get(agent -> agent.services.setMaintenance("web", "w1", true, "disk"));
-        owner.get(agent -> agent.services.drain("web"));
+        owner.get(agent -> agent.services.modes().setMaintenance("web", "w1", true, "disk", ""));
+        owner.get(agent -> agent.services.modes().drain("web", ""));
         assertEquals("disk", web().details().override().maintenance());
         assertEquals(
                 Status.PASSING,
@@ -144,7 +146,7 @@ class InstanceRequestsTest {
     void ownerKeepsTheReasonForEndingBothKindsOfDrain() throws IOException {
         Agent owner = cluster.start("owner", WEB);
         owner.get(override(set(Part.DRAIN, null)));
-        owner.get(agent -> agent.services.drain("web"));
+        owner.get(agent -> agent.services.modes().drain("web", ""));
         owner.get(override(InstanceOverride.NONE, Part.DRAIN));
         assertEquals("done", web().details().reason());
     }
@@ -166,11 +168,11 @@ class InstanceRequestsTest {
     @Test
     void overrideEndsWithTheInstance() throws IOException {
         Agent owner = cluster.start("owner");
-        owner.get(agent -> agent.services.register(WEB, false));
+        owner.get(agent -> agent.services.registrar().register(WEB, false, ""));
         cluster.advance(ofSeconds(1));
         cluster.start("other").get(override(set(Part.DRAIN, null)));
-        owner.get(agent -> agent.services.deregister("web", "w1"));
-        owner.get(agent -> agent.services.register(WEB, false));
+        owner.get(agent -> agent.services.registrar().deregister("web", "w1", ""));
+        owner.get(agent -> agent.services.registrar().register(WEB, false, ""));
         cluster.restart(owner, "owner", ofSeconds(1));
         assertEquals(Status.PASSING, web().status());
     }
@@ -187,7 +189,7 @@ class InstanceRequestsTest {
         owner.resume();
         cluster.advance(ofSeconds(5));
         assertEquals(Status.PASSING, web().status());
-        assertNull(owner.get(agent -> agent.services.list()).get(0).maintenance());
+        assertNull(owner.get(agent -> agent.services.instances().list()).get(0).maintenance());
     }
 
     @Test
@@ -249,10 +251,16 @@ class InstanceRequestsTest {
         owner.get(override(set(Part.WEIGHT, null)));
         long before = cluster.store.revision();
 
-        Reconfiguration done = owner.get(agent -> agent.services.reconfigure(List.of(
-                ServiceDefinition.named("web").id("w1").port(80).tag("v2").build(),
-                same,
-                ServiceDefinition.named("new").port(3).build())));
+        Reconfiguration done = owner.get(agent -> agent.services
+                .registrar()
+                .reconfigure(List.of(
+                        ServiceDefinition.named("web")
+                                .id("w1")
+                                .port(80)
+                                .tag("v2")
+                                .build(),
+                        same,
+                        ServiceDefinition.named("new").port(3).build())));
         cluster.advance(ofSeconds(3));
         assertEquals(new Reconfiguration(List.of("new/new-10-0-0-5-3"), List.of("web/w1"), List.of("old/o1")), done);
         assertEquals(List.of("v2"), web().tags());

@@ -9,11 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.InMemoryKeyValue.Commit;
 import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.fixture.VertxHosts;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
@@ -264,29 +267,36 @@ class LocalServicesTest {
     @Test
     void drainsInOneRevisionAndUndrains() {
         Registry registry = startPassing("n1", 1);
-        Await.value(registry.services().drain("orders"));
+        Await.value(registry.services().modes().drain("orders", ""));
         assertEquals(Status.DRAINING, stored().status());
         assertEquals("drain requested", stored().details().reason());
         assertEquals(List.of("-" + ENDPOINT, "=" + INSTANCE), last().summary());
         assertEquals(Status.DRAINING, view(registry).instance().status());
-        Await.value(registry.services().drain(null));
-        Await.value(registry.services().undrain("orders"));
+        Await.value(registry.services().modes().drain(null, ""));
+        Await.value(registry.services().modes().undrain("orders", ""));
         awaitStatus(Status.PASSING);
         assertNotNull(store.get(ENDPOINT));
         assertInstanceOf(
-                UnknownServiceException.class, Await.failure(registry.services().drain("payments")));
+                UnknownServiceException.class,
+                Await.failure(registry.services().modes().drain("payments", "")));
     }
 
     @Test
     void drainAndWaitWaitsForTableAndDrainDelay() {
         Registry registry = startPassing("n1", 1);
         long startNanos = System.nanoTime();
-        Await.value(registry.services().drainAndWait(null));
+        Await.value(registry.services().modes().drainAndWait(null, ""));
         long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
         assertTrue(elapsedMs >= DRAIN_DELAY.toMillis(), "completed after " + elapsedMs + " ms");
         assertEquals(
                 Status.DRAINING,
-                registry.table().snapshot().service("orders").instances().get(0).status());
+                registry.table()
+                        .all()
+                        .snapshot()
+                        .service("orders")
+                        .instances()
+                        .get(0)
+                        .status());
     }
 
     @Test
@@ -294,7 +304,8 @@ class LocalServicesTest {
         Registry registry = startPassing("n1", 1);
         store.down(true);
         assertInstanceOf(
-                TimeoutException.class, Await.failure(registry.services().drain(null)));
+                TimeoutException.class,
+                Await.failure(registry.services().modes().drain(null, "")));
         store.down(false);
         awaitStatus(Status.DRAINING);
     }
@@ -324,7 +335,7 @@ class LocalServicesTest {
         Registry registry = startWithoutAddress();
         assertEquals(RegistrationState.WAITING, view(registry).state());
         assertFalse(view(registry).addressKnown());
-        registry.services().setHostAddress("127.0.0.1");
+        registry.services().setHostAddress("127.0.0.1", "");
         Await.until("registered", () -> view(registry).state() == RegistrationState.REGISTERED);
         assertTrue(view(registry).addressKnown());
         assertEquals(List.of(webInstanceKey("127-0-0-1")), instanceKeys());
@@ -333,9 +344,9 @@ class LocalServicesTest {
     @Test
     void replacesInstanceInOneRevisionWhenAddressChanges() {
         Registry registry = startWithoutAddress();
-        registry.services().setHostAddress("127.0.0.1");
+        registry.services().setHostAddress("127.0.0.1", "");
         Await.until("has traffic", () -> store.get(webEndpointKey("127-0-0-1")) != null);
-        registry.services().setHostAddress("localhost");
+        registry.services().setHostAddress("localhost", "");
         Await.until("moved", () -> store.get(webInstanceKey("localhost")) != null);
         Commit move = store.commits().stream()
                 .filter(commit -> commit.summary().contains("=" + webInstanceKey("localhost")))
@@ -355,12 +366,12 @@ class LocalServicesTest {
     @Test
     void deletesOldKeysIfResponseToAddressChangeIsLost() {
         Registry registry = startWithoutAddress();
-        registry.services().setHostAddress("127.0.0.1");
+        registry.services().setHostAddress("127.0.0.1", "");
         Await.until("has traffic", () -> store.get(webEndpointKey("127-0-0-1")) != null);
         store.losingResponses(true);
-        registry.services().setHostAddress("localhost");
+        registry.services().setHostAddress("localhost", "");
         Await.until("tried", () -> store.get(webInstanceKey("localhost")) != null);
-        registry.services().setHostAddress("ip6-localhost");
+        registry.services().setHostAddress("ip6-localhost", "");
         store.losingResponses(false);
         Await.until("moved on", () -> instanceKeys().equals(List.of(webInstanceKey("ip6-localhost"))));
         Await.until("registered", () -> view(registry).state() == RegistrationState.REGISTERED);
@@ -370,11 +381,11 @@ class LocalServicesTest {
     @Test
     void deletesOldAddressIfNewIdBelongsToAnotherAgent() {
         Registry registry = startWithoutAddress();
-        registry.services().setHostAddress("127.0.0.1");
+        registry.services().setHostAddress("127.0.0.1", "");
         Await.until("has traffic", () -> store.get(webEndpointKey("127-0-0-1")) != null);
         String taken = "web-localhost-" + service.actualPort();
         Records.put(store, "web", taken);
-        registry.services().setHostAddress("localhost");
+        registry.services().setHostAddress("localhost", "");
         Await.until("conflict", () -> view(registry).state() == RegistrationState.CONFLICT);
         Await.until("old key deleted", () -> instanceKeys().equals(List.of(webInstanceKey("localhost"))));
         assertNull(store.get(webEndpointKey("127-0-0-1")));
@@ -384,7 +395,7 @@ class LocalServicesTest {
     void replacesConfiguredAddressWhileHostHasLostIt() {
         Registry registry = startWeb(ServiceDefinition.named("web").address("127.0.0.1"));
         Await.until("has traffic", () -> store.get(webEndpointKey("127-0-0-1")) != null);
-        registry.services().setHostAddress("localhost");
+        registry.services().setHostAddress("localhost", "");
         registry.services().replaceAddress("127.0.0.1", "localhost");
         Await.until("moved", () -> instanceKeys().equals(List.of(webInstanceKey("localhost"))));
         registry.services().replaceAddress("127.0.0.1", "127.0.0.1");
@@ -397,10 +408,11 @@ class LocalServicesTest {
 
     private Registry startWeb(ServiceDefinition.Builder definition) {
         Registry registry = Registry.create(
-                vertx,
+                new VertxEventLoop(vertx),
                 store,
-                new VertxHosts(),
+                on -> new Probes(on, new VertxHosts()),
                 new AgentIdentity("n1", 1),
+                Tables.unprotected(vertx, store),
                 LocalServicesOptions.of(
                         List.of(definition.port(service.actualPort()).build()), DRAIN_DELAY));
         registry.start();
@@ -427,10 +439,11 @@ class LocalServicesTest {
         assertThrows(
                 InvalidServiceException.class,
                 () -> Registry.create(
-                        vertx,
+                        new VertxEventLoop(vertx),
                         store,
-                        new VertxHosts(),
+                        on -> new Probes(on, new VertxHosts()),
                         new AgentIdentity("n1", 1),
+                        Tables.unprotected(vertx, store),
                         LocalServicesOptions.of(List.of(definition, definition), DRAIN_DELAY)));
     }
 
@@ -451,10 +464,11 @@ class LocalServicesTest {
 
     private Registry start(String agent, long epoch, int ttlSeconds) {
         Registry registry = Registry.create(
-                vertx,
+                new VertxEventLoop(vertx),
                 store,
-                new VertxHosts(),
+                on -> new Probes(on, new VertxHosts()),
                 new AgentIdentity(agent, epoch),
+                Tables.unprotected(vertx, store),
                 LocalServicesOptions.of(List.of(definition(ttlSeconds)), DRAIN_DELAY));
         registry.start();
         return registry;
@@ -512,6 +526,6 @@ class LocalServicesTest {
     }
 
     private static LocalService view(Registry registry) {
-        return Await.value(registry.services().list()).get(0);
+        return Await.value(registry.services().instances().list()).get(0);
     }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.Probe;
@@ -23,6 +24,7 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Protection;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -137,13 +139,13 @@ class LocalStatusTest {
         configured =
                 List.of(ServiceDefinition.named("web").port(80).check(ttl()).build());
         start();
-        services.setHostAddress("10.0.0.1");
+        services.setHostAddress("10.0.0.1", "");
         report(Status.WARNING, "slow");
-        value(services.setMaintenance("web", instance().id(), true, "new disk"));
+        value(services.modes().setMaintenance("web", instance().id(), true, "new disk", ""));
         restartAfter(ofSeconds(30));
-        services.setHostAddress("10.0.0.2");
+        services.setHostAddress("10.0.0.2", "");
         assertEquals(Status.DRAINING, instance().status());
-        value(services.setMaintenance("web", instance().id(), false, ""));
+        value(services.modes().setMaintenance("web", instance().id(), false, "", ""));
         assertEquals(Status.WARNING, instance().status());
     }
 
@@ -155,7 +157,7 @@ class LocalStatusTest {
                 .build());
         start();
         report(Status.CRITICAL, "");
-        services.setHostAddress("10.0.0.1");
+        services.setHostAddress("10.0.0.1", "");
         assertEquals(Status.CRITICAL, instance().status());
     }
 
@@ -181,11 +183,13 @@ class LocalStatusTest {
     @Test
     void failedCheckReplacesRecordOfEarlierRunAlthoughAnotherHasNoResult() throws IOException {
         start();
-        value(services.register(
-                web().check(ttl().initialStatus(Status.PASSING))
-                        .check(tcp().initialStatus(Status.PASSING))
-                        .build(),
-                false));
+        value(services.registrar()
+                .register(
+                        web().check(ttl().initialStatus(Status.PASSING))
+                                .check(tcp().initialStatus(Status.PASSING))
+                                .build(),
+                        false,
+                        ""));
         await("an endpoint", () -> store.get(ENDPOINT) != null);
         restartAfter(ofMinutes(11));
         await("no endpoint", () -> store.get(ENDPOINT) == null);
@@ -195,10 +199,10 @@ class LocalStatusTest {
     void drainLastsUntilItIsUndone() throws IOException {
         configured = List.of(web().withoutPortCheck().build());
         start();
-        value(services.drain(null));
+        value(services.modes().drain(null, ""));
         restartAfter(ofSeconds(30));
         assertEquals(Status.DRAINING, instance().status());
-        value(services.undrain(null));
+        value(services.modes().undrain(null, ""));
         restartAfter(ofSeconds(30));
         assertEquals(Status.PASSING, instance().status());
     }
@@ -222,7 +226,7 @@ class LocalStatusTest {
         configured = List.of(web().check(ttl()).build());
         start();
         report(Status.PASSING, "");
-        value(services.drain(null));
+        value(services.modes().drain(null, ""));
         assertEquals(Status.DRAINING, instance().status());
     }
 
@@ -231,24 +235,24 @@ class LocalStatusTest {
         configured = List.of(web().check(tcp().deregisterAfter(ofMinutes(1))).build());
         start();
         clock.advance(ofSeconds(62));
-        value(services.drainAndWait(null));
+        value(services.modes().drainAndWait(null, ""));
         assertNull(store.get(ENDPOINT));
     }
 
     @Test
     void maintenanceOfAgentAndOfInstanceAreIndependent() throws IOException {
         start();
-        value(services.setAgentMaintenance(true, "new kernel"));
-        value(services.register(web().withoutPortCheck().build(), false));
+        value(services.modes().setAgentMaintenance(true, "new kernel", ""));
+        value(services.registrar().register(web().withoutPortCheck().build(), false, ""));
         assertEquals("new kernel", instance().details().reason(), "it applies to later registrations");
-        value(services.setMaintenance("web", "web-1", true, "new disk"));
-        value(services.setAgentMaintenance(false, ""));
+        value(services.modes().setMaintenance("web", "web-1", true, "new disk", ""));
+        value(services.modes().setAgentMaintenance(false, "", ""));
         assertEquals("new disk", instance().details().reason());
-        value(services.setAgentMaintenance(true, "new kernel"));
-        value(services.setMaintenance("web", "web-1", false, ""));
+        value(services.modes().setAgentMaintenance(true, "new kernel", ""));
+        value(services.modes().setMaintenance("web", "web-1", false, "", ""));
         restartAfter(ofSeconds(30));
         assertEquals(Status.DRAINING, instance().status());
-        value(services.setAgentMaintenance(false, ""));
+        value(services.modes().setAgentMaintenance(false, "", ""));
         assertEquals(Status.PASSING, instance().status());
     }
 
@@ -314,7 +318,7 @@ class LocalStatusTest {
         assertEquals("ttl 600s: a [2J\\u009b\\u202eb", instance().details().reason());
         assertEquals(escaped, instance().details().checks().get(0).name());
         assertEquals(escaped + "\nmore", local().checks().get(0).description().notes());
-        value(services.setMaintenance("web", "web-1", true, text + "\nINFO forged"));
+        value(services.modes().setMaintenance("web", "web-1", true, text + "\nINFO forged", ""));
         assertEquals(escaped + "\\nINFO forged", instance().details().reason());
     }
 
@@ -330,8 +334,8 @@ class LocalStatusTest {
     @Test
     void recordHasLastKnownAddressOfAgent() {
         register(ttl());
-        services.setHostAddress("10.0.0.9");
-        services.setHostAddress(null);
+        services.setHostAddress("10.0.0.9", "");
+        services.setHostAddress(null, "");
         assertEquals("10.0.0.9", instance().details().agentAddress());
         assertEquals("10.0.0.1", instance().address());
     }
@@ -344,14 +348,14 @@ class LocalStatusTest {
         IntStream.range(0, 180).forEach(i -> large.tag(i + tag));
         long fitting = Footprint.maxRegistrationBytes() / large.id("i0").build().heapBytes();
         for (int i = 0; i < fitting; i++) {
-            value(services.register(large.id("i" + i).build(), false));
+            value(services.registrar().register(large.id("i" + i).build(), false, ""));
         }
-        Future<Void> refused = services.register(large.id("more").build(), false);
+        Future<Void> refused = services.registrar().register(large.id("more").build(), false, "");
         clock.runTasks();
         assertTrue(String.valueOf(Await.failure(refused).getMessage()).contains("would exceed their limit"));
-        value(services.register(large.id("i0").port(81).build(), false));
-        value(services.deregister("web", "i1"));
-        value(services.register(large.id("more").build(), false));
+        value(services.registrar().register(large.id("i0").port(81).build(), false, ""));
+        value(services.registrar().deregister("web", "i1", ""));
+        value(services.registrar().register(large.id("more").build(), false, ""));
     }
 
     private static CheckDefinition.Builder ttl() {
@@ -368,11 +372,12 @@ class LocalStatusTest {
 
     private void register(CheckDefinition.Builder check) {
         start();
-        value(services.register(web().check(check).build(), false));
+        value(services.registrar().register(web().check(check).build(), false, ""));
     }
 
     private void report(Status status, String output) {
-        value(services.report("web", instance().id(), local().checks().get(0).id(), status, output));
+        value(services.checks()
+                .report("web", instance().id(), local().checks().get(0).id(), status, output));
     }
 
     private Path file() {
@@ -385,20 +390,21 @@ class LocalStatusTest {
 
     private void start(@Nullable Path file) {
         // A table on a real event loop would continue the operations that wait for it on a second thread.
-        EndpointTable table = EndpointTable.withProtection(clock, store, loop -> new Probes(loop, new VertxHosts()));
+        EndpointTable table = EndpointTable.of(Protection.ON, clock, store, loop -> new Probes(loop, new VertxHosts()));
         table.start();
-        services = new LocalServices(
-                clock,
-                store,
-                loop -> new Probes(loop, new VertxHosts()) {
-                    @Override
-                    public Probe of(CheckDefinition check) {
-                        return () -> Future.succeededFuture(probed);
-                    }
-                },
-                new AgentIdentity("n1", run + 1),
-                table,
-                new LocalServicesOptions(configured, Duration.ZERO, file, false));
+        services = Registry.create(
+                        clock,
+                        store,
+                        loop -> new Probes(loop, new VertxHosts()) {
+                            @Override
+                            public Probe of(CheckDefinition check) {
+                                return () -> Future.succeededFuture(probed);
+                            }
+                        },
+                        new AgentIdentity("n1", run + 1),
+                        table,
+                        new LocalServicesOptions(configured, Duration.ZERO, file, false))
+                .services();
         services.start();
         clock.runTasks();
     }
@@ -419,7 +425,7 @@ class LocalStatusTest {
     }
 
     private LocalService local() {
-        return value(services.list()).get(0);
+        return value(services.instances().list()).get(0);
     }
 
     private Instance instance() {

@@ -3,6 +3,7 @@ package dev.rollcall.registry.local;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.check.Probe;
@@ -19,6 +20,7 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Protection;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -104,18 +106,20 @@ public final class ManualCluster implements AutoCloseable {
                     };
                 }
             };
-            table = EndpointTable.withProtection(loop, store, simulated);
-            services = new LocalServices(
-                    loop,
-                    store,
-                    simulated,
-                    new AgentIdentity(name, nowMs),
-                    table,
-                    new LocalServicesOptions(configured, drainDelay, files.resolve("services.json"), false));
-            requests = new InstanceRequests(loop, store, services, table);
-            external = new ExternalServices(loop, store, table);
-            checker = new ExternalChecker(services, external);
-            presence = new Presence(services, table, new Presence.Self("", "eu-1", "7", () -> "client"));
+            table = EndpointTable.of(Protection.ON, loop, store, simulated);
+            services = Registry.create(
+                            loop,
+                            store,
+                            simulated,
+                            new AgentIdentity(name, nowMs),
+                            table,
+                            new LocalServicesOptions(configured, drainDelay, files.resolve("services.json"), false))
+                    .services();
+            requests = new InstanceRequests(loop, store, name, services.instances(), services.modes(), table.barrier());
+            external = new ExternalServices(loop, store, table.all(), table.barrier());
+            checker = new ExternalChecker(services.external(), external);
+            presence = services.newPresence(
+                    table.uses(), table::expireUses, new Presence.Self("", "eu-1", "7", () -> "client"));
             if (!datacenter.isEmpty()) {
                 services.site().expect(datacenter, store);
             }
@@ -125,7 +129,7 @@ public final class ManualCluster implements AutoCloseable {
             }
             table.start();
             services.start();
-            services.setHostAddress("10.0.0." + name.length());
+            services.setHostAddress("10.0.0." + name.length(), "");
         }
 
         /** Starts an operation, and lets the time pass until it has ended. */

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
@@ -24,6 +25,7 @@ import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Protection;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -109,7 +111,7 @@ class ManyServicesTest {
     @Test
     void reconnectCostsTheSameWithMoreServices() throws IOException {
         watchLeases();
-        value(services.report("web", "i1", "ttl", Status.CRITICAL, ""));
+        value(services.checks().report("web", "i1", "ttl", Status.CRITICAL, ""));
         for (int i = MANY; i < 2 * MANY; i++) {
             int added = i;
             assertEquals(List.of("txn"), callsDuring(() -> register(web(added))));
@@ -177,14 +179,14 @@ class ManyServicesTest {
         assertEquals(List.of(shared, lease(1)), store.leases());
         assertEquals(lease(1), lease(2));
         register(web(1));
-        value(services.deregister("web", "i2"));
+        value(services.registrar().deregister("web", "i2", ""));
         assertEquals(List.of(shared), store.leases());
         assertEquals(shared, lease(1));
     }
 
     @Test
     void deregistrationDeletesOnlyItsKeys() {
-        value(services.deregister("web", "i1"));
+        value(services.registrar().deregister("web", "i1", ""));
         assertNull(store.get(key(1)));
         assertEquals(2 * (MANY - 1), attachedKeys());
     }
@@ -192,7 +194,7 @@ class ManyServicesTest {
     @Test
     void failedDeletionIsRepeated() {
         store.down(true);
-        Future<Void> gone = services.deregister("web", "i1");
+        Future<Void> gone = services.registrar().deregister("web", "i1", "");
         clock.advance(ofSeconds(30));
         assertTrue(gone.succeeded());
         store.down(false);
@@ -204,7 +206,7 @@ class ManyServicesTest {
     @Test
     void restoreDoesNotBringBackDeregisteredInstance() {
         Runnable backup = store.backup();
-        value(services.deregister("web", "i1"));
+        value(services.registrar().deregister("web", "i1", ""));
         clock.advance(ofSeconds(20));
         store.restore(backup);
         assertNotNull(store.get(key(1)));
@@ -235,7 +237,7 @@ class ManyServicesTest {
         String foreign = Objects.requireNonNull(store.get(key(1))).replace("\"n1\"", "\"n2\"");
         store.put(key(1), foreign);
         clock.advance(ofMinutes(2));
-        value(services.deregister("web", "i1"));
+        value(services.registrar().deregister("web", "i1", ""));
         assertEquals(foreign, store.get(key(1)));
         assertEquals(2 * (MANY - 1), attachedKeys());
     }
@@ -246,18 +248,20 @@ class ManyServicesTest {
         for (int step = 1; step <= 3_000; step++) {
             int i = random.nextInt(2 * MANY);
             String id = "i" + i;
-            int choice = value(services.find("web", id)).isEmpty() ? 0 : random.nextInt(6);
+            int choice = value(services.instances().find("web", id)).isEmpty() ? 0 : random.nextInt(6);
             Status status = random.nextBoolean() ? Status.PASSING : Status.CRITICAL;
             value(
                     switch (choice) {
                         case 0 ->
-                            services.register(
-                                    web(i).tag("t".repeat(1 + random.nextInt(2_000)))
-                                            .build(),
-                                    false);
-                        case 1 -> services.deregister("web", id);
-                        case 2 -> services.setMaintenance("web", id, random.nextBoolean(), "step " + step);
-                        default -> services.report("web", id, "ttl", status, "");
+                            services.registrar()
+                                    .register(
+                                            web(i).tag("t".repeat(1 + random.nextInt(2_000)))
+                                                    .build(),
+                                            false,
+                                            "");
+                        case 1 -> services.registrar().deregister("web", id, "");
+                        case 2 -> services.modes().setMaintenance("web", id, random.nextBoolean(), "step " + step, "");
+                        default -> services.checks().report("web", id, "ttl", status, "");
                     });
             if (random.nextInt(500) == 0 || step == 3_000) {
                 List<String> before = states();
@@ -270,7 +274,7 @@ class ManyServicesTest {
     @Test
     void journalDoesNotGrowWithReports() throws IOException {
         for (int i = 0; i < 600; i++) {
-            value(services.report("web", "i1", "ttl", Status.PASSING, "o".repeat(1_000)));
+            value(services.checks().report("web", "i1", "ttl", Status.PASSING, "o".repeat(1_000)));
             clock.advance(ofSeconds(1));
             assertTrue(!Files.exists(journal()) || Files.size(journal()) < 300_000);
         }
@@ -293,8 +297,8 @@ class ManyServicesTest {
     @Test
     void journalOfEarlierFileIsIgnored() throws IOException {
         byte[] earlier = Files.readAllBytes(journal());
-        value(services.deregister("web", "i" + (MANY - 1)));
-        value(services.setAgentMaintenance(true, ""));
+        value(services.registrar().deregister("web", "i" + (MANY - 1), ""));
+        value(services.modes().setAgentMaintenance(true, "", ""));
         Files.write(journal(), earlier);
         restart();
         assertEquals(MANY - 1, states().size());
@@ -337,11 +341,14 @@ class ManyServicesTest {
     }
 
     private Status status(int i) {
-        return value(services.find("web", "i" + i)).orElseThrow().instance().status();
+        return value(services.instances().find("web", "i" + i))
+                .orElseThrow()
+                .instance()
+                .status();
     }
 
     private List<String> states() {
-        return value(services.list()).stream()
+        return value(services.instances().list()).stream()
                 .map(local -> local.instance().id()
                         + local.instance().tags()
                         + local.maintenance()
@@ -351,7 +358,7 @@ class ManyServicesTest {
     }
 
     private void register(ServiceDefinition.Builder service) {
-        value(services.register(service.build(), false));
+        value(services.registrar().register(service.build(), false, ""));
     }
 
     private List<String> callsDuring(Runnable action) {
@@ -377,19 +384,21 @@ class ManyServicesTest {
                     return method.invoke(store, arguments);
                 });
         // A table on a real event loop would continue the operations that wait for it on a second thread.
-        EndpointTable table = EndpointTable.withProtection(clock, store, loop -> new Probes(loop, new VertxHosts()));
-        services = new LocalServices(
-                clock,
-                counted,
-                loop -> new Probes(loop, new VertxHosts()) {
-                    @Override
-                    public Probe of(CheckDefinition check) {
-                        return () -> Future.succeededFuture(new CheckResult(CheckResult.Outcome.REFUSED, "refused"));
-                    }
-                },
-                new AgentIdentity("n1", run + 1),
-                table,
-                new LocalServicesOptions(List.of(), Duration.ZERO, file(), false));
+        EndpointTable table = EndpointTable.of(Protection.ON, clock, store, loop -> new Probes(loop, new VertxHosts()));
+        services = Registry.create(
+                        clock,
+                        counted,
+                        loop -> new Probes(loop, new VertxHosts()) {
+                            @Override
+                            public Probe of(CheckDefinition check) {
+                                return () ->
+                                        Future.succeededFuture(new CheckResult(CheckResult.Outcome.REFUSED, "refused"));
+                            }
+                        },
+                        new AgentIdentity("n1", run + 1),
+                        table,
+                        new LocalServicesOptions(List.of(), Duration.ZERO, file(), false))
+                .services();
         services.start();
         clock.runTasks();
     }

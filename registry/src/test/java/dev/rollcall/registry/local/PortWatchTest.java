@@ -55,7 +55,7 @@ class PortWatchTest {
     }
 
     private void register(ServiceDefinition definition) {
-        agent.get(own -> own.services.register(definition, false));
+        agent.get(own -> own.services.registrar().register(definition, false, ""));
         cluster.advance(ofSeconds(1));
     }
 
@@ -150,9 +150,9 @@ class PortWatchTest {
         assertEquals(CLOSED, after(ofSeconds(5)));
 
         failWithOpenPort();
-        agent.get(own -> own.services.setAgentMaintenance(true, ""));
+        agent.get(own -> own.services.modes().setAgentMaintenance(true, "", ""));
         assertEquals("draining", after(ofSeconds(1)));
-        agent.get(own -> own.services.setAgentMaintenance(false, ""));
+        agent.get(own -> own.services.modes().setAgentMaintenance(false, "", ""));
         assertEquals(CLOSED, after(ofSeconds(5)));
 
         failWithOpenPort();
@@ -166,7 +166,7 @@ class PortWatchTest {
         register(web(80, HTTP));
         assertEquals(CLOSED, after(ofSeconds(65)));
 
-        agent.get(own -> own.services.deregister("web", "w"));
+        agent.get(own -> own.services.registrar().deregister("web", "w", ""));
         register(web(80, HTTP.build().toBuilder().initialStatus(Status.PASSING)));
         assertEquals(CLOSED, after(ofSeconds(10)));
 

@@ -51,11 +51,11 @@ class RedefinitionTest {
     }
 
     private void register(ServiceDefinition definition) {
-        agent.get(own -> own.services.register(definition, false));
+        agent.get(own -> own.services.registrar().register(definition, false, ""));
     }
 
     private void reload(ServiceDefinition... configured) {
-        agent.get(own -> own.services.reconfigure(List.of(configured)));
+        agent.get(own -> own.services.registrar().reconfigure(List.of(configured)));
     }
 
     private void restart(ServiceDefinition... configured) throws IOException {
@@ -68,7 +68,7 @@ class RedefinitionTest {
     }
 
     private List<String> ids() {
-        return agent.get(own -> own.services.list()).stream()
+        return agent.get(own -> own.services.instances().list()).stream()
                 .map(local -> local.instance().id())
                 .toList();
     }
@@ -78,8 +78,8 @@ class RedefinitionTest {
         register(web("w"));
         InstanceOverride weight = new InstanceOverride(
                 Map.of(Part.WEIGHT, new InstanceOverride.Origin("", "", "", cluster.now(), null)), 7, List.of());
-        agent.get(own -> own.services.override("web", "w", new OverrideChange(weight, Set.of(), "", "")));
-        agent.get(own -> own.services.drain("web"));
+        agent.get(own -> own.services.modes().override("web", "w", new OverrideChange(weight, Set.of(), "", "")));
+        agent.get(own -> own.services.modes().drain("web", ""));
 
         reload(web("w"));
         assertEquals(Status.DRAINING, stored().status());
@@ -125,7 +125,7 @@ class RedefinitionTest {
     @Test
     void checkKeepsItsStatusWhenItsNumberChanges() {
         reload(web("w", ttl(5, Status.PASSING), ttl(6, Status.PASSING)));
-        agent.get(own -> own.services.report("web", "w", "service:w:2", Status.CRITICAL, ""));
+        agent.get(own -> own.services.checks().report("web", "w", "service:w:2", Status.CRITICAL, ""));
         reload(web("w", ttl(6, Status.PASSING)));
         assertEquals(Status.CRITICAL, stored().status());
     }
@@ -154,10 +154,12 @@ class RedefinitionTest {
         register(web("w"));
         register(web("gone"));
         Path obstacle = Files.createDirectories(agent.files.resolve("services.json.next/obstacle"));
-        agent.get(own -> own.services.drain("web"));
-        assertTrue(agent.call(own -> own.services.deregister("web", "gone")).succeeded());
-        assertTrue(agent.get(own -> Future.succeededFuture(own.services.saveProblem()))
-                .isPresent());
+        agent.get(own -> own.services.modes().drain("web", ""));
+        assertTrue(agent.call(own -> own.services.registrar().deregister("web", "gone", ""))
+                .succeeded());
+        assertTrue(
+                agent.get(own -> Future.succeededFuture(own.services.registrar().saveProblem()))
+                        .isPresent());
         cluster.advance(ofMinutes(5));
         Files.delete(obstacle);
         cluster.advance(ofSeconds(10));

@@ -37,16 +37,18 @@ class RegistrationHeapTest {
                     ExternalService service = new ExternalService(web, "node", "", "");
                     agent.get(at -> at.external.register("web", id, earlier -> service, cluster.writer));
                 } else {
-                    agent.get(at -> at.services.register(web, false));
+                    agent.get(at -> at.services.registrar().register(web, false, ""));
                 }
                 if (i % 4 != 0) {
                     agent.get(at -> external
                             ? at.external.deregister("web", id, "", cluster.writer)
-                            : at.services.deregister("web", id));
+                            : at.services.registrar().deregister("web", id, ""));
                 }
             }
             cluster.advance(Duration.ofMinutes(2));
-            heap.assertWithin(agent.services.heapBytes() + agent.checker.heapBytes() + agent.table.heapBytes());
+            heap.assertWithin(agent.services.instances().heapBytes()
+                    + agent.checker.heapBytes()
+                    + agent.table.status().heapBytes());
         }
     }
 }

@@ -6,11 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.CheckView;
+import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.InMemoryKeyValue.Commit;
+import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.fixture.VertxHosts;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckAction;
@@ -39,10 +42,11 @@ class RuntimeServicesTest {
     private final ServiceDefinition configured =
             ServiceDefinition.named("fixed").id("fixed-1").port(1).build();
     private final Registry registry = Registry.create(
-            vertx,
+            new VertxEventLoop(vertx),
             store,
-            new VertxHosts(),
+            on -> new Probes(on, new VertxHosts()),
             new AgentIdentity("n1", 1),
+            Tables.unprotected(vertx, store),
             LocalServicesOptions.of(List.of(configured), Duration.ofMinutes(1)));
     private final LocalServices services = registry.services();
     private boolean started;
@@ -57,16 +61,16 @@ class RuntimeServicesTest {
         register(web().check(REPORTS));
         Await.until("registered", () -> store.get(INSTANCE) != null);
         assertNull(store.get(ENDPOINT));
-        Await.value(services.report("web", "web-1", "service:web-1", Status.PASSING, "fine\nreally"));
+        Await.value(services.checks().report("web", "web-1", "service:web-1", Status.PASSING, "fine\nreally"));
         awaitStatus(Status.PASSING);
         assertEquals("fine\nreally", check(0).output());
-        Await.value(services.report("web", "web-1", "service:web-1", Status.CRITICAL, "disk full\nsda1"));
+        Await.value(services.checks().report("web", "web-1", "service:web-1", Status.CRITICAL, "disk full\nsda1"));
         awaitStatus(Status.CRITICAL);
         assertEquals("ttl 300s: disk full", stored().details().reason());
         assertInvalid("use passing, warning or critical", report(Status.DRAINING));
         assertInstanceOf(
                 UnknownServiceException.class,
-                Await.failure(services.report("web", "web-1", "other", Status.PASSING, "")));
+                Await.failure(services.checks().report("web", "web-1", "other", Status.PASSING, "")));
     }
 
     /** gRPC clients use the endpoint keys and would connect to port 0. */
@@ -81,7 +85,7 @@ class RuntimeServicesTest {
     }
 
     private Future<Void> report(Status status) {
-        return services.report("web", "web-1", "service:web-1", status, "");
+        return services.checks().report("web", "web-1", "service:web-1", status, "");
     }
 
     @Test
@@ -105,45 +109,48 @@ class RuntimeServicesTest {
         CheckDefinition a = REPORTS.toBuilder().id("a").build();
         CheckDefinition b = REPORTS.toBuilder().id("b").name("second").build();
         register(web().check(a));
-        Await.value(services.register(web().check(b).build(), true));
+        Await.value(services.registrar().register(web().check(b).build(), true, ""));
         assertEquals(List.of("b", "a"), checkIds());
-        Await.value(services.register(web().check(a).build(), false));
+        Await.value(services.registrar().register(web().check(a).build(), false, ""));
         assertEquals(List.of("a"), checkIds());
-        Await.value(services.addCheck("web", "web-1", REPORTS));
+        Await.value(services.checks().addCheck("web", "web-1", REPORTS, ""));
         assertEquals(List.of("a", "service:web-1:2"), checkIds());
-        Await.value(services.removeCheck("web", "web-1", "a"));
+        Await.value(services.checks().removeCheck("web", "web-1", "a", ""));
         assertEquals(List.of("service:web-1:2"), checkIds());
-        assertInstanceOf(UnknownServiceException.class, Await.failure(services.removeCheck("web", "web-1", "a")));
+        assertInstanceOf(
+                UnknownServiceException.class, Await.failure(services.checks().removeCheck("web", "web-1", "a", "")));
     }
 
     @Test
     void deregisterDrainsThenDeletesWithoutDelay() {
         registerPassing();
         int before = store.commits().size();
-        Future<Void> deregistered = services.deregister("web", "web-1");
+        Future<Void> deregistered = services.registrar().deregister("web", "web-1", "");
         // Registered again at once: the new registration waits until the old one is gone.
-        Future<Void> again = services.register(web().check(REPORTS).build(), false);
+        Future<Void> again = services.registrar().register(web().check(REPORTS).build(), false, "");
         Await.value(deregistered);
         Await.value(again);
         Await.until("registered again", () -> store.get(INSTANCE) != null);
         assertEquals(List.of("-" + ENDPOINT, "=" + INSTANCE, "-" + INSTANCE, "=" + INSTANCE), changesSince(before));
-        Await.value(services.deregister("web", "web-1"));
+        Await.value(services.registrar().deregister("web", "web-1", ""));
         assertNull(store.get(INSTANCE));
-        assertInstanceOf(UnknownServiceException.class, Await.failure(services.deregister("web", "web-1")));
+        assertInstanceOf(
+                UnknownServiceException.class,
+                Await.failure(services.registrar().deregister("web", "web-1", "")));
     }
 
     @Test
     void maintenanceStopsTrafficUntilItEnds() {
         registerPassing();
-        Await.value(services.setMaintenance("web", "web-1", true, "new disk"));
+        Await.value(services.modes().setMaintenance("web", "web-1", true, "new disk", ""));
         awaitStatus(Status.DRAINING);
         assertEquals("new disk", stored().details().reason());
         assertNull(store.get(ENDPOINT));
-        Await.value(services.undrain(null));
-        Await.value(services.setMaintenance("web", "web-1", true, "newer disk"));
+        Await.value(services.modes().undrain(null, ""));
+        Await.value(services.modes().setMaintenance("web", "web-1", true, "newer disk", ""));
         Await.until("reason", () -> stored().details().reason().equals("newer disk"));
         assertEquals(Status.DRAINING, stored().status());
-        Await.value(services.setMaintenance("web", "web-1", false, ""));
+        Await.value(services.modes().setMaintenance("web", "web-1", false, "", ""));
         awaitStatus(Status.PASSING);
         assertNotNull(store.get(ENDPOINT));
     }
@@ -151,23 +158,25 @@ class RuntimeServicesTest {
     @Test
     void configuredServicesCannotBeChanged() {
         registry.start();
-        assertInvalid("flags or services file", services.deregister("fixed", "fixed-1"));
-        assertInvalid("flags or services file", services.register(configured, false));
-        assertInvalid("flags or services file", services.addCheck("fixed", "fixed-1", REPORTS));
+        assertInvalid("flags or services file", services.registrar().deregister("fixed", "fixed-1", ""));
+        assertInvalid("flags or services file", services.registrar().register(configured, false, ""));
+        assertInvalid("flags or services file", services.checks().addCheck("fixed", "fixed-1", REPORTS, ""));
         assertInvalid(
                 "needs an id",
-                services.register(ServiceDefinition.named("web").port(1).build(), false));
+                services.registrar()
+                        .register(ServiceDefinition.named("web").port(1).build(), false, ""));
     }
 
     @Test
     void numberOfServicesIsLimited() {
         registry.start();
-        registry.services().setHostAddress(null);
+        registry.services().setHostAddress(null, "");
         for (int i = 1; i < Registrations.MAX_SERVICES; i++) {
-            Await.value(services.register(
-                    ServiceDefinition.named("web").id("i" + i).port(80).build(), false));
+            Await.value(services.registrar()
+                    .register(
+                            ServiceDefinition.named("web").id("i" + i).port(80).build(), false, ""));
         }
-        assertInvalid("already has 1000 services", services.register(web().build(), false));
+        assertInvalid("already has 1000 services", services.registrar().register(web().build(), false, ""));
     }
 
     private void registerPassing() {
@@ -177,7 +186,7 @@ class RuntimeServicesTest {
         Await.until("endpoint", () -> store.get(ENDPOINT) != null);
         Await.until(
                 "the agent has the response",
-                () -> Await.value(services.list()).stream()
+                () -> Await.value(services.instances().list()).stream()
                         .anyMatch(service -> service.instance().service().equals("web")
                                 && service.state() == RegistrationState.REGISTERED));
     }
@@ -191,7 +200,7 @@ class RuntimeServicesTest {
             started = true;
             registry.start();
         }
-        Await.value(services.register(definition.build(), false));
+        Await.value(services.registrar().register(definition.build(), false, ""));
     }
 
     private static void assertInvalid(String expected, Future<Void> refused) {
@@ -225,7 +234,7 @@ class RuntimeServicesTest {
     }
 
     private LocalService web1() {
-        return Await.value(services.list()).stream()
+        return Await.value(services.instances().list()).stream()
                 .filter(service -> service.instance().id().equals("web-1"))
                 .findFirst()
                 .orElseThrow();

@@ -5,11 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.CheckView;
+import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.check.ReportedStatus;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.fixture.VertxHosts;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckAction;
@@ -64,8 +67,8 @@ class SavedServicesTest {
         Path file = directory.resolve("data/services.json");
         Registry first = start(1, file, false);
         assertFalse(Files.exists(file.getParent()), "created only when needed");
-        Await.value(first.services().register(WEB, false));
-        Await.value(first.services().report("web", "web-1", "service:web-1", Status.PASSING, ""));
+        Await.value(first.services().registrar().register(WEB, false, ""));
+        Await.value(first.services().checks().report("web", "web-1", "service:web-1", Status.PASSING, ""));
         awaitStatus(Status.PASSING, 1);
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
         // As after a crash: the record is still in the store, and the service does not report again soon.
@@ -77,14 +80,15 @@ class SavedServicesTest {
                 store.commits().subList(before, store.commits().size()).stream()
                         .noneMatch(commit -> commit.summary().toString().contains("-rollcall/endpoints")),
                 "it stays an endpoint");
-        Await.value(second.services().setMaintenance("web", "web-1", true, "new disk"));
+        Await.value(second.services().modes().setMaintenance("web", "web-1", true, "new disk", ""));
         Registry third = start(3, Files.copy(copy, directory.resolve("third.json")), false);
         awaitStatus(Status.DRAINING, 3);
-        Await.value(third.services().deregister("web", "web-1"));
+        Await.value(third.services().registrar().deregister("web", "web-1", ""));
         assertEquals(
                 List.of(),
                 Await.value(start(4, Files.copy(directory.resolve("third.json"), directory.resolve("4.json")), false)
                         .services()
+                        .instances()
                         .list()));
     }
 
@@ -92,9 +96,9 @@ class SavedServicesTest {
     void unchangedRegistrationIsNotWritten() throws IOException {
         Path file = directory.resolve("services.json");
         Registry registry = start(1, file, false);
-        Await.value(registry.services().register(WEB, false));
+        Await.value(registry.services().registrar().register(WEB, false, ""));
         Files.delete(file);
-        Await.value(registry.services().register(WEB, false));
+        Await.value(registry.services().registrar().register(WEB, false, ""));
         assertFalse(Files.exists(file));
     }
 
@@ -102,20 +106,21 @@ class SavedServicesTest {
     void damagedFileIsKeptAside() throws IOException {
         Path file = Files.writeString(directory.resolve("services.json"), "{\"version\":1,\"serv");
         Registry registry = start(1, file, false);
-        assertEquals(List.of(), Await.value(registry.services().list()));
+        assertEquals(List.of(), Await.value(registry.services().instances().list()));
         assertEquals("{\"version\":1,\"serv", Files.readString(directory.resolve("services.json.damaged")));
-        Await.value(registry.services().register(WEB, false));
+        Await.value(registry.services().registrar().register(WEB, false, ""));
         assertTrue(Files.exists(file));
     }
 
     @Test
     void secondAgentWithSameDirectoryTakesNoServices() {
         Path file = directory.resolve("services.json");
-        Await.value(start(1, file, false).services().register(WEB, false));
+        Await.value(start(1, file, false).services().registrar().register(WEB, false, ""));
         Registry other = start(2, file, false);
-        assertEquals(List.of(), Await.value(other.services().list()));
-        Await.value(other.services().register(WEB, false));
-        assertTrue(other.services().saveProblem().orElseThrow().contains("another agent uses this directory"));
+        assertEquals(List.of(), Await.value(other.services().instances().list()));
+        Await.value(other.services().registrar().register(WEB, false, ""));
+        assertTrue(
+                other.services().registrar().saveProblem().orElseThrow().contains("another agent uses this directory"));
     }
 
     @Test
@@ -128,7 +133,7 @@ class SavedServicesTest {
                         .build())
                 .build();
         Registry strict = start(1, directory.resolve("strict.json"), false);
-        Throwable refused = Await.failure(strict.services().register(runs, false));
+        Throwable refused = Await.failure(strict.services().registrar().register(runs, false, ""));
         assertInstanceOf(InvalidServiceException.class, refused);
         assertTrue(String.valueOf(refused.getMessage()).contains("--enable-script-checks"));
     }
@@ -142,7 +147,7 @@ class SavedServicesTest {
                 .build();
         Path file = directory.resolve("services.json");
         LocalServices first = start(1, file, true).services();
-        Await.value(first.register(WEB.withChecks(List.of(command)), false));
+        Await.value(first.registrar().register(WEB.withChecks(List.of(command)), false, ""));
         Await.value(first.node().addCheck(command));
         awaitStatus(Status.PASSING, 1);
 
@@ -151,9 +156,10 @@ class SavedServicesTest {
 
         awaitStatus(Status.CRITICAL, 2);
         assertRefused(
-                "--enable-script-checks", Await.value(strict.list()).get(0).checks());
+                "--enable-script-checks",
+                Await.value(strict.instances().list()).get(0).checks());
         assertRefused("--enable-script-checks", Await.value(strict.node().checks()));
-        Await.value(strict.register(WEB.toBuilder().id("web-2").build(), false));
+        Await.value(strict.registrar().register(WEB.toBuilder().id("web-2").build(), false, ""));
         SavedServices written = SavedServices.decode(Files.readString(later), new Journal(directory.resolve("none")));
         assertEquals(List.of(command), written.services().get(0).checks());
         assertEquals(List.of(command), written.node().checks());
@@ -164,7 +170,7 @@ class SavedServicesTest {
     void invalidDefinitionIsCriticalAndStays(String field, String valid, String invalid) throws IOException {
         Path file = directory.resolve("services.json");
         LocalServices first = start(1, file, false).services();
-        Await.value(first.register(WEB, false));
+        Await.value(first.registrar().register(WEB, false, ""));
         String wrong = '"' + field + "\" : " + invalid + ",";
         String text = Files.readString(file).replace('"' + field + "\" : " + valid + ",", wrong);
         Path later = Files.writeString(directory.resolve("later.json"), text);
@@ -172,16 +178,17 @@ class SavedServicesTest {
         LocalServices second = start(2, later, false).services();
 
         awaitStatus(Status.CRITICAL, 2);
-        LocalService opened = Await.value(second.list()).get(0);
+        LocalService opened = Await.value(second.instances().list()).get(0);
         assertEquals(WEB.port(), opened.instance().port());
         assertRefused("register the service again", opened.checks());
         assertInstanceOf(
-                InvalidServiceException.class, Await.failure(second.removeCheck("web", "web-1", "service:web-1")));
-        Await.value(second.register(WEB.toBuilder().id("web-2").build(), false));
+                InvalidServiceException.class,
+                Await.failure(second.checks().removeCheck("web", "web-1", "service:web-1", "")));
+        Await.value(second.registrar().register(WEB.toBuilder().id("web-2").build(), false, ""));
         assertTrue(Files.readString(later).contains(wrong));
 
-        Await.value(second.register(WEB, true));
-        Await.value(second.report("web", "web-1", "service:web-1", Status.PASSING, ""));
+        Await.value(second.registrar().register(WEB, true, ""));
+        Await.value(second.checks().report("web", "web-1", "service:web-1", Status.PASSING, ""));
         awaitStatus(Status.PASSING, 2);
         assertFalse(Files.readString(later).contains(wrong));
     }
@@ -247,10 +254,11 @@ class SavedServicesTest {
 
     private Registry start(long epoch, Path file, boolean commands) {
         Registry registry = Registry.create(
-                vertx,
+                new VertxEventLoop(vertx),
                 store,
-                new VertxHosts(),
+                on -> new Probes(on, new VertxHosts()),
                 new AgentIdentity("n1", epoch),
+                Tables.unprotected(vertx, store),
                 new LocalServicesOptions(List.of(), Duration.ZERO, file, commands));
         registry.start();
         return registry;

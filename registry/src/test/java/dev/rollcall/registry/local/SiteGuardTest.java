@@ -77,18 +77,19 @@ class SiteGuardTest {
         long named = name("prod");
         cluster.store.down(true);
         Agent agent = cluster.start("a", web("a"));
-        agent.get(own -> own.services.register(web("b"), false));
+        agent.get(own -> own.services.registrar().register(web("b"), false, ""));
         cluster.store.down(false);
         cluster.advance(WHILE);
         assertEquals(
                 2,
-                agent.get(own -> own.services.list()).stream()
+                agent.get(own -> own.services.instances().list()).stream()
                         .filter(one -> String.valueOf(one.refusal()).contains("is the site prod"))
                         .count());
         assertInstanceOf(
                 RegistrationRefusedException.class,
-                agent.call(own -> own.services.register(web("c"), false)).cause());
-        agent.get(own -> own.services.drain(null));
+                agent.call(own -> own.services.registrar().register(web("c"), false, ""))
+                        .cause());
+        agent.get(own -> own.services.modes().drain(null, ""));
         agent.get(own -> own.services.stop());
         assertEquals(List.of(), cluster.changesAfter(named));
     }
@@ -96,18 +97,18 @@ class SiteGuardTest {
     @Test
     void instancesDrainAndReturnAfterRestartAndRenaming() throws IOException {
         Agent agent = cluster.start("a", web("a"), web("b"));
-        agent.get(own -> own.services.register(web("c"), false));
+        agent.get(own -> own.services.registrar().register(web("c"), false, ""));
         cluster.advance(WHILE);
         long named = name("prod");
-        assertEquals(List.of(), agent.table.snapshot().service("web").instances());
+        assertEquals(List.of(), agent.table.all().snapshot().service("web").instances());
         agent = cluster.restart(agent, "a", WHILE, web("a"), web("b"));
         for (String id : List.of("a", "b", "c")) {
             assertEquals(List.of("draining", "deleted"), statusesAfter(named, id));
         }
         name("staging");
-        assertEquals(3, agent.table.snapshot().service("web").endpoints().size());
+        assertEquals(3, agent.table.all().snapshot().service("web").endpoints().size());
         assertNull(agent.services.site().refusal());
-        agent.get(own -> own.services.list()).forEach(one -> assertNull(one.refusal()));
+        agent.get(own -> own.services.instances().list()).forEach(one -> assertNull(one.refusal()));
     }
 
     @Test

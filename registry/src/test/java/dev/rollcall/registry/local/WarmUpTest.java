@@ -48,7 +48,7 @@ class WarmUpTest {
     }
 
     private void register(ServiceDefinition.Builder definition) {
-        agent.get(own -> own.services.register(definition.build(), false));
+        agent.get(own -> own.services.registrar().register(definition.build(), false, ""));
         cluster.advance(ofSeconds(1));
     }
 
@@ -99,7 +99,7 @@ class WarmUpTest {
         probesFind(Outcome.PASS, 2);
         var origin = new InstanceOverride.Origin("", "", "a", cluster.now(), null);
         var set = new InstanceOverride(Map.of(InstanceOverride.Part.WEIGHT, origin), 1_000, List.of());
-        agent.get(own -> own.services.override("web", "w", new OverrideChange(set, Set.of(), "", "")));
+        agent.get(own -> own.services.modes().override("web", "w", new OverrideChange(set, Set.of(), "", "")));
         assertEquals(List.of(100, 300), weights(1));
     }
 
@@ -107,9 +107,9 @@ class WarmUpTest {
     void drainPausesItAndALaterDefinitionDoesNotBeginIt() {
         register(web());
         assertEquals(List.of(10, 30), weights(1));
-        agent.get(own -> own.services.drain("web"));
+        agent.get(own -> own.services.modes().drain("web", ""));
         cluster.advance(ofSeconds(60));
-        agent.get(own -> own.services.undrain("web"));
+        agent.get(own -> own.services.modes().undrain("web", ""));
         cluster.advance(ofSeconds(1));
         assertEquals(List.of(30, 50), weights(1));
 
@@ -165,7 +165,7 @@ class WarmUpTest {
         agent = cluster.restart(agent, "a", ofSeconds(60));
         cluster.advance(delay);
         assertEquals(0, weight());
-        agent.get(own -> own.services.report("web", "w", "beat", Status.PASSING, ""));
+        agent.get(own -> own.services.checks().report("web", "w", "beat", Status.PASSING, ""));
         cluster.advance(ofSeconds(2));
         return weight();
     }

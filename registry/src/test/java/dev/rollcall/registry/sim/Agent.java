@@ -1,6 +1,7 @@
 package dev.rollcall.registry.sim;
 
 import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.VanishedAgents;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.Probe;
@@ -19,6 +20,7 @@ import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.OnDemand;
+import dev.rollcall.registry.table.Protection;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
@@ -51,27 +53,29 @@ final class Agent {
         process = new SimulatedProcess(world.vertx, world.events, world.random.split(), invariants::check);
         link = new StoreLink(world.events, world.random.split(), world.store, process, host::writing);
         KeyValue store = link.keyValue();
-        table = EndpointTable.withProtection(process, store, this::probes);
+        table = EndpointTable.of(Protection.ON, process, store, this::probes);
         onDemand = !host.member && world.random.nextBoolean();
         table.onDemand(new OnDemand(() -> onDemand, true, Set.of(), null));
-        services = new LocalServices(
-                process,
-                store,
-                this::probes,
-                new AgentIdentity(host.name, process.currentTimeMillis()),
-                table,
-                new LocalServicesOptions(host.configured(), Duration.ofSeconds(1), host.savedServices(), false));
-        history = new History(process, store, host.name, host.member, table);
-        requests = new InstanceRequests(process, store, services, table);
-        external = new ExternalServices(process, store, table);
+        services = Registry.create(
+                        process,
+                        store,
+                        this::probes,
+                        new AgentIdentity(host.name, process.currentTimeMillis()),
+                        table,
+                        new LocalServicesOptions(host.configured(), Duration.ofSeconds(1), host.savedServices(), false))
+                .services();
+        history = new History(process, store, host.name, host.member, table.all());
+        requests = new InstanceRequests(
+                process, store, host.name, services.instances(), services.modes(), table.barrier());
+        external = new ExternalServices(process, store, table.all(), table.barrier());
         writer = (conditions, operations) -> store.txn(conditions, operations, List.of());
         history.preferMembers(() -> host.member, () -> Future.succeededFuture(world.membersAreAgents));
         history.electAlsoIf(external::exist);
-        ExternalChecker checker = new ExternalChecker(services, external);
+        ExternalChecker checker = new ExternalChecker(services.external(), external);
         VanishedAgents agents = new VanishedAgents(process, store, Long.MAX_VALUE);
         history.whileRecorder(checker::start, checker::stop);
         history.whileRecorder(elected -> agents.start(), agents::stop);
-        presence = new Presence(services, table, new Presence.Self("", "", "", () -> "client"));
+        presence = services.newPresence(table.uses(), table::expireUses, new Presence.Self("", "", "", () -> "client"));
     }
 
     void start() {
@@ -79,13 +83,13 @@ final class Agent {
         services.start();
         presence.start();
         history.start();
-        history.restoreLosses(table);
+        history.restoreLosses(table.all(), table.suspects());
         // Only the suspects of services that clients use are probed.
         table.subscribe(World.SERVICES.get(world.random.nextInt(World.SERVICES.size())), (view, reset) -> {});
     }
 
     void lookUp(String service) {
-        boolean held = table.holds(service);
+        boolean held = table.status().holds(service);
         table.find(service).onSuccess(found -> {
             if (!held && !found.view().instances().isEmpty()) {
                 world.occurred(Feature.SERVICE_LOADED_ON_DEMAND);

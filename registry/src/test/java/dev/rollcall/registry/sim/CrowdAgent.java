@@ -1,6 +1,7 @@
 package dev.rollcall.registry.sim;
 
 import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
@@ -17,6 +18,7 @@ import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.OnDemand;
+import dev.rollcall.registry.table.Protection;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -52,7 +54,7 @@ final class CrowdAgent {
         this.identity = new AgentIdentity(role.name(), process.currentTimeMillis());
         this.link = new VoterLink(events, random.split(), store, process, member);
         KeyValue keys = link.keyValue();
-        table = EndpointTable.withProtection(process, keys, CrowdAgent::probes);
+        table = EndpointTable.of(Protection.ON, process, keys, CrowdAgent::probes);
         table.onDemand(new OnDemand(() -> true, !role.holdsAll(), Set.copyOf(role.used()), null));
         List<ServiceDefinition> instances = role.offered().stream()
                 .map(service -> ServiceDefinition.named(service)
@@ -62,13 +64,20 @@ final class CrowdAgent {
                         .withoutPortCheck()
                         .build())
                 .toList();
-        LocalServices services = new LocalServices(
-                process, keys, CrowdAgent::probes, identity, table, LocalServicesOptions.of(instances, Duration.ZERO));
-        History history = new History(process, keys, role.name(), member, table);
+        LocalServices services = Registry.create(
+                        process,
+                        keys,
+                        CrowdAgent::probes,
+                        identity,
+                        table,
+                        LocalServicesOptions.of(instances, Duration.ZERO))
+                .services();
+        History history = new History(process, keys, role.name(), member, table.all());
         history.preferMembers(() -> member, () -> Future.succeededFuture(true));
         table.start();
         services.start();
-        new Presence(services, table, new Presence.Self("", "", "", () -> "client")).start();
+        services.newPresence(table.uses(), table::expireUses, new Presence.Self("", "", "", () -> "client"))
+                .start();
         history.start();
     }
 
@@ -84,7 +93,7 @@ final class CrowdAgent {
 
     /** Whether a quorum has confirmed the lists since a time. */
     boolean isCurrent(long withinMs) {
-        return table.ready().succeeded() && !table.isOutdated() && table.ageMs() <= withinMs;
+        return table.status().ready().succeeded() && !table.status().isOutdated() && table.ageMs() <= withinMs;
     }
 
     /** Whether a record is of this run. */
@@ -93,7 +102,7 @@ final class CrowdAgent {
     }
 
     long passing(String service) {
-        return table.snapshot().service(service).instances().stream()
+        return table.all().snapshot().service(service).instances().stream()
                 .filter(instance -> instance.status() == Status.PASSING)
                 .count();
     }

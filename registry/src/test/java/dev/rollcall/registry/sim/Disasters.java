@@ -8,7 +8,7 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.AllServices;
 import dev.rollcall.registry.table.Protection;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Vertx;
@@ -191,15 +191,15 @@ final class Disasters {
 
     /** Returns the instances that an agent holds of the sites that the rule allows. */
     private List<Instance> known(SimulatedSite.Node node) {
-        Stream<EndpointTable> copies =
-                ruled.stream().map(site -> node.table.sites().table(site).result());
-        return Stream.concat(Stream.of(node.table), copies)
-                .flatMap(table -> table.snapshot().service(SERVICE).instances().stream())
+        Stream<AllServices> copies =
+                ruled.stream().map(site -> node.table.sites().copies(site).result());
+        return Stream.concat(Stream.of(node.table.all()), copies)
+                .flatMap(all -> all.snapshot().service(SERVICE).instances().stream())
                 .toList();
     }
 
     private static ServiceView list(SimulatedSite.Node node) {
-        return node.table.snapshot().service(SERVICE).routed();
+        return node.table.all().snapshot().service(SERVICE).routed();
     }
 
     /** Invariant: if an allowed instance that an agent knows serves, its list has such instances and no others. */
@@ -233,7 +233,7 @@ final class Disasters {
     private void checkNotEmptied(ServiceView view) {
         boolean had = blockedHasEndpoints;
         blockedHasEndpoints = !view.routed().endpoints().isEmpty();
-        boolean outage = withoutQuorum.contains(east) && blocked.table.isOutdated();
+        boolean outage = withoutQuorum.contains(east) && blocked.table.status().isOutdated();
         require(blockedHasEndpoints || !had || !outage, blocked, "has emptied its list during an outage");
     }
 
@@ -250,14 +250,14 @@ final class Disasters {
 
     /** Invariant: once the faults have stopped, an agent equals the store, and probes nothing. */
     private void checkEqualsStore(SimulatedSite.Node node) {
-        ServiceView view = node.table.snapshot().service(SERVICE);
+        ServiceView view = node.table.all().snapshot().service(SERVICE);
         boolean equal = Set.copyOf(view.instances())
                         .equals(Set.copyOf(east.store.instances().values()))
                 && known(node).stream().allMatch(one -> one.details().doubt().isConfirmed());
         require(equal, node, "differs from the store");
-        long before = node.table.probes();
+        long before = node.table.review().probes();
         events.run(TTL_MS);
-        require(node.table.probes() == before, node, "still probes");
+        require(node.table.review().probes() == before, node, "still probes");
     }
 
     private void require(boolean holds, SimulatedSite.Node node, String violation) {

@@ -13,6 +13,7 @@ import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Protection;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.Suspects;
 import dev.rollcall.registry.table.Targets;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -87,8 +88,8 @@ class DisastersTest {
 
         expect(13_000, "w1");
         assertEquals(List.of("e1 e2 e3", "w1"), lists);
-        assertEquals(3, east.sidecar().table.doubts().unreachable());
-        assertEquals(4, east.sidecar().table.doubts().unconfirmed(Doubt.Reason.NO_STORE));
+        assertEquals(3, east.sidecar().table.review().doubts().unreachable());
+        assertEquals(4, east.sidecar().table.review().doubts().unconfirmed(Doubt.Reason.NO_STORE));
         east.dead.clear();
         expect(5_000, "e1 e2 w1");
         expect(31_000, "e1 e2");
@@ -111,7 +112,7 @@ class DisastersTest {
     void anOpenPortOnALocalBridgeProvesNothing() {
         east.guessed.add("e1");
         east.nodes.forEach(
-                node -> node.table.setHidden(instance -> instance.id().equals("e1")));
+                node -> node.table.review().setHidden(instance -> instance.id().equals("e1")));
         east.set("web", "e1", Status.PASSING);
         expect(500, "e2 e3");
     }
@@ -203,7 +204,8 @@ class DisastersTest {
         east.store.restore(backup);
         expect(9_000, "e2 e3");
         assertEquals(
-                3, east.sidecar().table.snapshot().service("web").instances().size());
+                3,
+                east.sidecar().table.all().snapshot().service("web").instances().size());
         assertEquals(List.of("e1 e2 e3", "e2 e3"), lists);
     }
 
@@ -226,7 +228,7 @@ class DisastersTest {
 
     @Test
     void probesArePacedByTheUsersOfTheirService() {
-        east.sidecar().table.assumeFleetSize(5_000);
+        east.sidecar().table.review().assumeFleetSize(5_000);
         east.store.keys.put(
                 ServiceUsers.KEY,
                 ServiceUsers.of(5_000, Map.of("web", 10L, "login", 5_000L), 0).encode());
@@ -235,12 +237,12 @@ class DisastersTest {
         events.run(1_000);
         loseQuorum();
         events.run(20_000);
-        long before = east.sidecar().table.probes();
+        long before = east.sidecar().table.review().probes();
         kill(Outcome.REFUSED, "e1");
         expect(3_000, "e2 e3");
         events.run(77_000);
         long ofWeb = 4 * 80_000 / 2_500;
-        assertEquals(ofWeb + 1.0, (double) (east.sidecar().table.probes() - before), 4);
+        assertEquals(ofWeb + 1.0, (double) (east.sidecar().table.review().probes() - before), 4);
     }
 
     @Test
@@ -257,9 +259,9 @@ class DisastersTest {
         assertEquals("w1", east.sidecar().find("web"));
 
         events.run(180_000);
-        long probes = table.probes();
+        long probes = table.review().probes();
         events.run(60_000);
-        assertEquals(probes, table.probes());
+        assertEquals(probes, table.review().probes());
     }
 
     @Test
@@ -271,7 +273,7 @@ class DisastersTest {
         loseQuorum();
         events.run(60_000);
 
-        assertEquals(300, east.sidecar().table.doubts().unreachable());
+        assertEquals(300, east.sidecar().table.review().doubts().unreachable());
         assertEquals(1, lists.size());
     }
 
@@ -291,7 +293,8 @@ class DisastersTest {
         assertEquals("e1", east.sidecar().find("canary.web"));
         west.set("web", "w1", Status.DRAINING);
         expect(1_000, "e1");
-        assertEquals(List.of(), east.sidecar().table.snapshot().service("web").failsOverTo());
+        assertEquals(
+                List.of(), east.sidecar().table.all().snapshot().service("web").failsOverTo());
     }
 
     @Test
@@ -331,7 +334,7 @@ class DisastersTest {
         restartWith(Protection.ALWAYS);
         List<String> lists = east.sidecar().follow("web");
         expire("e1");
-        expect(EndpointTable.MAX_SUSPECT_MS + 60_000, "e1?");
+        expect(Suspects.MAX_SUSPECT_MS + 60_000, "e1?");
         kill(Outcome.REFUSED, "e1");
         expect(3_000, "");
         assertEquals(List.of("e1", "e1?", ""), lists);
@@ -342,12 +345,12 @@ class DisastersTest {
         events.run(70_000);
         loseQuorum();
         events.run(60_000);
-        east.nodes.forEach(node -> assertEquals(0, node.table.probes()));
+        east.nodes.forEach(node -> assertEquals(0, node.table.review().probes()));
 
         restartWith(Protection.OFF);
         loseQuorum();
         kill(Outcome.REFUSED, "e1");
         expect(60_000, "e1 e2 e3");
-        east.nodes.forEach(node -> assertEquals(0, node.table.probes()));
+        east.nodes.forEach(node -> assertEquals(0, node.table.review().probes()));
     }
 }

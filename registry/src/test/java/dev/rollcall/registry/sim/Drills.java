@@ -167,7 +167,9 @@ final class Drills {
     }
 
     private static Stream<Instance> listed(Host host, App app) {
-        return ListInvariants.instances(Objects.requireNonNull(host.agent).table.snapshot()).stream()
+        return ListInvariants.instances(
+                        Objects.requireNonNull(host.agent).table.all().snapshot())
+                .stream()
                 .filter(one -> ListInvariants.key(one).equals(app.key()));
     }
 

@@ -45,7 +45,7 @@ class HeartbeatSimulatorTest {
     private HeartbeatInstances at(int agent) {
         return agents.computeIfAbsent(site.nodes.get(agent), node -> {
             KeyValue store = node.link.keyValue();
-            return new HeartbeatInstances(node.process, store, store, node.table, node::probes);
+            return new HeartbeatInstances(node.process, store, store, node.table.barrier(), node::probes);
         });
     }
 

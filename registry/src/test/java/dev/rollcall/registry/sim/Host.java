@@ -151,7 +151,11 @@ final class Host {
             case FAILED_REPORT -> {
                 Status status = applies ? Status.CRITICAL : Status.PASSING;
                 if (registered && app.firstReport != null) {
-                    call(app, reason, applies, services -> services.report(app.service, app.id, App.CHECK, status, ""));
+                    call(
+                            app,
+                            reason,
+                            applies,
+                            services -> services.checks().report(app.service, app.id, App.CHECK, status, ""));
                 }
             }
             case FAILED_PROBES -> {
@@ -162,12 +166,22 @@ final class Host {
             }
             case MAINTENANCE -> {
                 if (registered) {
-                    call(app, reason, applies, services -> services.setMaintenance(app.service, app.id, applies, ""));
+                    call(
+                            app,
+                            reason,
+                            applies,
+                            services -> services.modes().setMaintenance(app.service, app.id, applies, "", ""));
                 }
             }
             case DRAINED -> {
                 if (registered) {
-                    call(app, reason, applies, all -> applies ? all.drain(app.service) : all.undrain(app.service));
+                    call(
+                            app,
+                            reason,
+                            applies,
+                            all -> applies
+                                    ? all.modes().drain(app.service, "")
+                                    : all.modes().undrain(app.service, ""));
                 }
             }
         }
@@ -192,7 +206,8 @@ final class Host {
                     deregistering(app);
                 }
                 app.configured = configured;
-                return services.reconfigure(configured())
+                return services.registrar()
+                        .reconfigure(configured())
                         .onSuccess(this::reloaded)
                         .mapEmpty();
             });
@@ -214,7 +229,7 @@ final class Host {
 
     private Future<Void> register(LocalServices services, App app) {
         registering(app);
-        return services.register(app.definition(address), false);
+        return services.registrar().register(app.definition(address), false, "");
     }
 
     private void deregistering(App app) {
@@ -230,7 +245,7 @@ final class Host {
 
     private Future<Void> deregister(LocalServices services, App app) {
         deregistering(app);
-        return services.deregister(app.service, app.id);
+        return services.registrar().deregister(app.service, app.id, "");
     }
 
     private void call(App app, Reason reason, boolean applies, Function<LocalServices, Future<Void>> call) {

@@ -43,12 +43,12 @@ final class ListInvariants {
 
     void check() {
         EndpointTable table = agent.table;
-        if (!table.ready().succeeded()) {
+        if (!table.status().ready().succeeded()) {
             return;
         }
-        if (!table.snapshot().equals(checked)) {
+        if (!table.all().snapshot().equals(checked)) {
             long from = checked == null ? 0 : checked.revision();
-            checked = table.snapshot();
+            checked = table.all().snapshot();
             List<Instance> instances = instances(checked);
             contents = checked.holdsAll()
                     ? List.of(SimulatedStore.digest(instances.stream()))
@@ -73,7 +73,7 @@ final class ListInvariants {
         long behindMs = world.store.msSince(content);
         // A later backup of the same history is a continuation, whose states the watch replays long after their time.
         boolean replayed = behindMs != Long.MAX_VALUE
-                && world.store.hasRestoredBeyond(table.snapshot().revision(), table.ageMs() + IN_FLIGHT_MS);
+                && world.store.hasRestoredBeyond(table.all().snapshot().revision(), table.ageMs() + IN_FLIGHT_MS);
         long unnoticedMs = contents.size() > 1 && agent.link.wasSilentWithin(behindMs) ? AUDIT_ROUND_MS : 0;
         if (behindMs - IN_FLIGHT_MS - unnoticedMs > table.ageMs() && !replayed) {
             throw world.violation("the list of " + agent + " reports an age of " + table.ageMs() + " ms, but the store "

@@ -47,8 +47,11 @@ final class Routing {
     void checkConverged() {
         for (Host host : world.hosts) {
             for (String service : World.SERVICES) {
-                ServiceView view =
-                        Objects.requireNonNull(host.agent).table.snapshot().service(service);
+                ServiceView view = Objects.requireNonNull(host.agent)
+                        .table
+                        .all()
+                        .snapshot()
+                        .service(service);
                 checkSubset(host, view);
                 checkSplit(host, view);
             }

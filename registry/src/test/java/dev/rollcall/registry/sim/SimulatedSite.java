@@ -27,6 +27,7 @@ import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.OnDemand;
 import dev.rollcall.registry.table.Protection;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.StandaloneTable;
 import dev.rollcall.registry.table.Targets;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -93,7 +94,7 @@ final class SimulatedSite {
         final String id = name + started++;
         final SimulatedProcess process = new SimulatedProcess(vertx, events, random.split(), () -> {});
         final StoreLink link = new StoreLink(events, random.split(), store, process, put -> {});
-        final EndpointTable table = newTable(link.keyValue());
+        final EndpointTable table = EndpointTable.of(protection, process, link.keyValue(), this::probes);
         final Map<StoreLink, String> connections = new LinkedHashMap<>();
         final SiteImporters importers;
         final boolean voter;
@@ -109,13 +110,13 @@ final class SimulatedSite {
             importers = new SiteImporters(
                     process,
                     link.keyValue(),
-                    table,
+                    table.sites(),
                     new SiteImporters.Options(id, () -> voter, this::connect, this::newTable, bytesPerHour));
             table.start();
         }
 
-        private EndpointTable newTable(KeyValue of) {
-            return EndpointTable.of(protection, process, of, this::probes);
+        private StandaloneTable newTable(KeyValue of) {
+            return new StandaloneTable(protection, process, of, this::probes);
         }
 
         Probes probes(EventLoop on) {

@@ -105,7 +105,7 @@ final class Simulation {
     private void checkConverged(Host host) {
         Agent agent = Objects.requireNonNull(host.agent);
         Map<String, Instance> listed = new TreeMap<>();
-        ListInvariants.instances(agent.table.snapshot())
+        ListInvariants.instances(agent.table.all().snapshot())
                 .forEach(instance -> listed.put(ListInvariants.key(instance), instance));
         for (Host owner : world.hosts) {
             for (App app : owner.apps) {
@@ -134,7 +134,7 @@ final class Simulation {
                 throw world.violation(host.name + " lists " + key + ", which no host has");
             }
         }
-        if (!listed.equals(stored) || agent.table.isOutdated()) {
+        if (!listed.equals(stored) || agent.table.status().isOutdated()) {
             throw world.violation(host.name + " does not have a current list: " + listed + " instead of " + stored);
         }
     }

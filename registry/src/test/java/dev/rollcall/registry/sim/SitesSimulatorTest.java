@@ -15,7 +15,7 @@ import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Suspects;
 import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
@@ -133,7 +133,7 @@ class SitesSimulatorTest {
             site.nodes.forEach(node -> node.link.setCut(false));
             site.nodes.forEach(node -> node.link.setLosingResponses(false));
         }
-        events.run(EndpointTable.MAX_SUSPECT_MS + 180_000);
+        events.run(Suspects.MAX_SUSPECT_MS + 180_000);
         watched.forEach((lists, own) -> assertTrue(List.of(own).containsAll(lists), lists::toString));
         all.forEach(this::assertCopiesEqualTheirSources);
         expect(0, "s1@all", ofAll.get(ofAll.size() - 1));
@@ -263,7 +263,7 @@ class SitesSimulatorTest {
         east.store.setDown(false);
         expect(20_000, "web@west", "w1");
         assertEquals(630, (double) east.sidecar().table.site("west").ageMs() / 1_000, 15);
-        assertFalse(east.sidecar().table.isOutdated()
+        assertFalse(east.sidecar().table.status().isOutdated()
                 || east.sidecar().table.site("north").freshness() != Freshness.CURRENT);
         expect(SimulatedSite.EXPIRY.toMillis() - 660_000, "web@west", "w1");
         expect(50_000, "web@west", "");

@@ -131,7 +131,7 @@ final class Witnesses {
         }
         guessAddress(servers.get(random.nextInt(servers.size())));
         recover();
-        require(idle.table.probes() == 0, idle, "has probed a service that it does not use");
+        require(idle.table.review().probes() == 0, idle, "has probed a service that it does not use");
     }
 
     /** Invariant: an instance that dies with its agent leaves the lists within seconds, although its lease lasts. */
@@ -230,9 +230,9 @@ final class Witnesses {
         }
         events.run(MissingAgents.NOTICE_MS + 2_000);
         SimulatedSite.Node node = site.sidecar();
-        long probes = node.table.probes();
+        long probes = node.table.review().probes();
         events.run(TTL_MS / 2);
-        require(node.table.probes() == probes, node, "probes at rest");
+        require(node.table.review().probes() == probes, node, "probes at rest");
     }
 
     private void tick() {
@@ -260,7 +260,7 @@ final class Witnesses {
 
     private static Set<String> listed(SimulatedSite.Node node) {
         // Unlike a lookup, this does not count as a use.
-        return node.table.snapshot().services().stream()
+        return node.table.all().snapshot().services().stream()
                 .flatMap(view -> view.endpoints().stream())
                 .map(Instance::id)
                 .collect(Collectors.toCollection(TreeSet::new));

@@ -2,8 +2,8 @@ package dev.rollcall.agent.consul;
 
 import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.local.LocalInstances;
 import dev.rollcall.registry.local.LocalService;
-import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.model.NodeState;
 import io.vertx.core.Future;
 import java.util.List;
@@ -20,11 +20,11 @@ import java.util.stream.Collectors;
  * @param local finds the services of this agent by the id of a check, in lower case
  */
 public record NodeChecks(NodeList list, Supplier<Nodes.Host> self, Function<String, Future<List<LocalService>>> local) {
-    public NodeChecks(NodeList list, Supplier<Nodes.Host> self, LocalServices services) {
+    public NodeChecks(NodeList list, Supplier<Nodes.Host> self, LocalInstances instances) {
         this(
                 list,
                 self,
-                services.index(definition -> definition.checks().stream()
+                instances.index(definition -> definition.checks().stream()
                         .map(check -> check.id().toLowerCase(Locale.ROOT))
                         .collect(Collectors.toSet())));
     }

@@ -3,7 +3,9 @@ package dev.rollcall.agent.kubernetes;
 import dev.rollcall.agent.base.net.HostResolver;
 import dev.rollcall.agent.base.net.ResolvedHosts;
 import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.common.text.Labels;
+import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.history.EarlierLosses;
 import dev.rollcall.registry.history.HistoryReader;
 import dev.rollcall.registry.imports.ReconcileQueue;
@@ -11,12 +13,11 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.OnDemand;
+import dev.rollcall.registry.table.Protection;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.StandaloneTable;
 import dev.rollcall.registry.table.Subscription;
 import dev.rollcall.registry.table.Targets;
-import dev.rollcall.registry.table.records.Freshness;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.vertx.core.Future;
@@ -41,7 +42,7 @@ final class Outbound {
 
     private final EventLoop loop;
     private final KubernetesClient client;
-    private final EndpointTable table;
+    private final StandaloneTable table;
     private final HistoryReader history;
     private final SyncOptions options;
     private final BooleanSupplier mayWrite;
@@ -60,8 +61,12 @@ final class Outbound {
         this.loop = loop;
         this.client = client;
         this.history = new HistoryReader(loop, store);
-        this.table = EndpointTable.withProtection(loop.vertx(), store, HostResolver.ofSuspects(loop.vertx())::resolve)
-                .onDemand(new OnDemand(() -> true, true, Set.of(), null));
+        this.table = new StandaloneTable(
+                Protection.ON,
+                new VertxEventLoop(loop.vertx()),
+                store,
+                on -> new Probes(on, HostResolver.ofSuspects(on.vertx())::resolve));
+        table.holdOnly(Set.of());
         table.start();
         this.options = options;
         this.mayWrite = mayWrite;
@@ -100,15 +105,16 @@ final class Outbound {
         if (target.isEmpty()) {
             return write(followed, List.of());
         }
-        if (!table.ready().succeeded() || table.freshness() != Freshness.CURRENT) {
+        if (!table.status().ready().succeeded() || table.status().isOutdated()) {
             return Future.failedFuture(new ReconcileQueue.Outdated());
         }
-        List<Target> ordered = options.hasUser() ? Targets.ownersFirst(target, table.directory()) : target;
+        List<Target> ordered =
+                options.hasUser() ? Targets.ownersFirst(target, table.lookup().directory()) : target;
         if (followed.subscription == null) {
-            followed.subscription =
-                    Targets.OF_PROCESS.subscribe(ordered, table::subscribe, (chosen, view, reset) -> queue.add(key));
+            followed.subscription = Targets.OF_PROCESS.subscribe(
+                    ordered, table.lookup()::subscribe, (chosen, view, reset) -> queue.add(key));
         }
-        return Targets.find(ordered, table::find)
+        return Targets.find(ordered, table.lookup()::find)
                 .compose(found -> target.equals(followed.service.asked().target())
                         ? plan(followed, found)
                         : Future.succeededFuture());
@@ -146,7 +152,7 @@ final class Outbound {
     /** As an agent does at its start, so that a restart during a mass loss does not empty the slices. */
     private Future<?> restoreLosses(Followed followed) {
         List<Future<Void>> reads = followed.service.asked().target().stream()
-                .map(one -> new EarlierLosses(history, table).restoreService(one.service()))
+                .map(one -> new EarlierLosses(history, table.all(), table.suspects()).restoreService(one.service()))
                 .toList();
         return loop.timed(Future.all(reads)).onComplete(read -> {
             followed.restored =

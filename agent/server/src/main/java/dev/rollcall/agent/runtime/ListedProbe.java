@@ -1,8 +1,8 @@
 package dev.rollcall.agent.runtime;
 
 import dev.rollcall.agent.base.GoDuration;
+import dev.rollcall.registry.local.LocalInstances;
 import dev.rollcall.registry.local.LocalService;
-import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.RegistrationState;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
@@ -29,14 +29,14 @@ public final class ListedProbe {
     private static final String REQUEST = "/livez?listed=";
     private static final long WRITE_WAIT_MS = 500;
 
-    private volatile @Nullable LocalServices services;
+    private volatile @Nullable LocalInstances instances;
     private volatile boolean passed;
 
     /** Since when only the store is missing; null before that. */
     private volatile @Nullable Long healthySinceNanos;
 
-    public void start(LocalServices started) {
-        services = started;
+    public void start(LocalInstances started) {
+        instances = started;
     }
 
     /** Passes all other requests on. */
@@ -64,7 +64,7 @@ public final class ListedProbe {
     }
 
     private Future<Void> check(Duration limit) {
-        LocalServices local = services;
+        LocalInstances local = instances;
         if (passed || local == null) {
             return passed ? Future.succeededFuture() : Future.failedFuture("the agent is starting");
         }
@@ -84,7 +84,7 @@ public final class ListedProbe {
         });
     }
 
-    private static Future<Long> written(LocalServices local, LocalService one) {
+    private static Future<Long> written(LocalInstances local, LocalService one) {
         return one.state() == RegistrationState.REGISTERED
                 ? local.awaitWritten(one.instance().service(), one.instance().id(), WRITE_WAIT_MS)
                 : Future.failedFuture("not registered");

@@ -44,6 +44,7 @@ import dev.rollcall.common.text.Labels;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.RetainedHeap;
+import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -88,7 +89,7 @@ class XdsStreamTest {
     private final Vertx vertx = ServerTransport.vertx(new VertxOptions());
     private final MemoryBackend backend = new MemoryBackend();
     private final KeyValue store = new EtcdKeyValue(new EtcdClient(vertx, backend));
-    private final EndpointTable table = new EndpointTable(vertx, store);
+    private final EndpointTable table = Tables.unprotected(vertx, store);
     private final GrpcClient grpc = new GrpcClient(1);
     private final ClientMemoryLimiter memory = new ClientMemoryLimiter(vertx, ClientMemoryLimiter.Limits.DEFAULT, 1);
     private final AuthenticationState authentication = new AuthenticationState(false);
@@ -107,7 +108,7 @@ class XdsStreamTest {
                 table,
                 new Catalog(
                         vertx,
-                        table,
+                        table.all(),
                         false,
                         10_000,
                         new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES, () -> null)),
@@ -128,7 +129,7 @@ class XdsStreamTest {
 
     private XdsService start(XdsService.Limits limits) {
         table.start();
-        Await.value(table.ready());
+        Await.value(table.status().ready());
         return listen(limits);
     }
 
@@ -153,8 +154,8 @@ class XdsStreamTest {
     private void write(String service, KeyValue.Op op) {
         long revision =
                 Await.value(store.txn(List.of(), List.of(op), List.of())).revision();
-        if (table.ready().succeeded()) {
-            Await.value(table.awaitRevision(service, revision, 30_000));
+        if (table.status().ready().succeeded()) {
+            Await.value(table.barrier().awaitRevision(service, revision, 30_000));
         }
     }
 
@@ -423,7 +424,7 @@ class XdsStreamTest {
         assertEquals("ASSIGNMENT none[]", client.ask(ASSIGNMENT, "none").next());
         delete("web", 1);
         assertEquals("CLUSTER ", client.next());
-        assertFalse(table.holdsAll());
+        assertFalse(table.status().holdsAll());
     }
 
     @Test

@@ -1,16 +1,11 @@
 package dev.rollcall.registry.table;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.corrections.LossConfirmation;
 import dev.rollcall.registry.table.corrections.MassLossProtection;
 import dev.rollcall.registry.table.corrections.Prober;
 import dev.rollcall.registry.table.corrections.SuspectKeeper;
@@ -22,15 +17,10 @@ import dev.rollcall.registry.table.records.StoredLists;
 import dev.rollcall.registry.table.records.TableScope;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -42,20 +32,17 @@ import org.jspecify.annotations.Nullable;
  * it. A table {@link #onDemand} can hold the services in use instead.
  *
  * <p>Invariant: a snapshot is the complete content of the store at its revision, with what this agent knows beyond it:
- * suspects (see {@link #withProtection}) and the results of its probes and checks. A lost watch never empties the table: it keeps the last known content, and {@link
+ * suspects (see {@link Protection}) and the results of its probes and checks. A lost watch never empties the table: it keeps the last known content, and {@link
  * #ageMs} returns its age. A table that has reached its limit in bytes says what it lacks: {@link
  * TableSnapshot#isIncomplete}.
  *
- * <p>Callers that need one service use it as a {@link Lookup}, which does not tell whether the table holds the others.
+ * <p>Only the wiring of an agent names this class. Every other class gets the view that it uses: the table as a {@link Lookup}, or one
+ * of {@link #all}, {@link #status}, {@link #barrier}, {@link #suspects}, {@link #review}, {@link #sites} and {@link #uses}.
  */
 public final class EndpointTable implements Lookup {
-    /** Maximum time for which a lost instance is listed as a suspect. */
-    public static final long MAX_SUSPECT_MS = MassLossProtection.SUSPECT_MS;
 
     /** Limit of the lookups that wait for the first list of their service. */
     static final int MAX_FIRST_LOOKUPS = 1_000;
-
-    private static final long CONFIRM_TIMEOUT_MS = 5_000;
 
     final EventLoop loop;
     final KeyValue store;
@@ -66,43 +53,23 @@ public final class EndpointTable implements Lookup {
     private final UpdateNotifier topics;
     private final ClientUses uses;
     private final OmissionWatch omissions;
-    private final SuspectKeeper suspects;
+    private final SuspectKeeper keeper;
     private final FailingServices failing = new FailingServices();
     private final AtomicInteger firstLookups = new AtomicInteger();
-    /** How many more lookups may wait for {@link #ready}. */
+    /** How many more lookups may wait for {@link TableStatus#ready}. */
     private final AtomicInteger startLookups = new AtomicInteger(MAX_FIRST_LOOKUPS);
 
     private final Promise<Void> ready = Promise.promise();
-    private final List<Waiter> waiters = new ArrayList<>();
-    final TableReview review;
+    private final TableStatus status;
+    private final AllServices all;
+    private final ReadBarrier barrier;
+    private final Suspects suspects;
+    private final TableReview review;
     private final Sites sites;
     private @Nullable Consumer<Set<String>> onChange;
     private volatile TableScope scope;
-    private volatile long assumedFleetSize;
 
-    private record Waiter(BooleanSupplier condition, Promise<Void> reached) {}
-
-    /** Creates a table that removes an instance as soon as its record is gone. */
-    public EndpointTable(Vertx vertx, KeyValue store) {
-        this(new VertxEventLoop(vertx), store, null, Prober.INTERVAL_MS);
-    }
-
-    /**
-     * Creates a table that keeps the instances of a service as {@link Status#SUSPECT} if most of them are lost at once, and that
-     * probes unconfirmed endpoints.
-     *
-     * @param hosts resolves the host names of suspects
-     */
-    public static EndpointTable withProtection(Vertx vertx, KeyValue store, HostLookup hosts) {
-        return withProtection(new VertxEventLoop(vertx), store, loop -> new Probes(loop, hosts));
-    }
-
-    /** Creates a protected table with the given loop and probes, for example those of a simulation. */
-    public static EndpointTable withProtection(EventLoop loop, KeyValue store, Function<EventLoop, Probes> newProbes) {
-        return new EndpointTable(loop, store, newProbes, Prober.INTERVAL_MS);
-    }
-
-    /** Creates a table with the protection of an agent's configuration. */
+    /** Creates a table, which does nothing before {@link #start}. */
     public static EndpointTable of(
             Protection mode, EventLoop loop, KeyValue store, Function<EventLoop, Probes> newProbes) {
         EndpointTable table =
@@ -126,10 +93,14 @@ public final class EndpointTable implements Lookup {
         this.topics = new UpdateNotifier(loop, this::heldView);
         this.uses = new ClientUses(loop::monotonicMs);
         this.lists = model.lists;
+        this.status = new TableStatus(model, this::scope, ready.future());
+        this.all = new AllServices(this);
+        this.barrier = new ReadBarrier(this);
         this.review = new TableReview(this, protection, newProbes, probeIntervalMs);
         this.scope = new TableScope(new Following(loop, store, lists, readers), null);
         this.omissions = new OmissionWatch(loop, lists, () -> scope.relist());
-        this.suspects = new SuspectKeeper(loop, store, model.corrections, this::suspectsChanged, review::runSoon);
+        this.keeper = new SuspectKeeper(loop, store, model.corrections, this::suspectsChanged, review::runSoon);
+        this.suspects = new Suspects(this, keeper);
         this.sites = new Sites(this, topics);
     }
 
@@ -137,6 +108,26 @@ public final class EndpointTable implements Lookup {
         TableSnapshot snapshot = model.snapshot();
         boolean held = topic.equals(UpdateNotifier.ALL) || snapshot.holds(topic);
         return held && !sites.awaitsCopies(snapshot.view(topic)) ? snapshot.service(topic) : null;
+    }
+
+    public TableStatus status() {
+        return status;
+    }
+
+    public AllServices all() {
+        return all;
+    }
+
+    public ReadBarrier barrier() {
+        return barrier;
+    }
+
+    public Suspects suspects() {
+        return suspects;
+    }
+
+    public TableReview review() {
+        return review;
     }
 
     public Sites sites() {
@@ -159,7 +150,7 @@ public final class EndpointTable implements Lookup {
      * @param adapter gets the value of each record with its instance, and returns what the table holds
      * @param listener receives the changed services on the table's loop, in the same task that has changed them
      */
-    public void ofSite(String site, BiFunction<String, Instance, Instance> adapter, Consumer<Set<String>> listener) {
+    void ofSite(String site, BiFunction<String, Instance, Instance> adapter, Consumer<Set<String>> listener) {
         sites.close();
         protection.ofSite(site);
         lists.reader().ofSite(site, adapter);
@@ -167,21 +158,21 @@ public final class EndpointTable implements Lookup {
     }
 
     /** Changes the limit of a running table, on its loop. */
-    public void resize(long maxBytes) {
+    void resize(long maxBytes) {
         boolean shrinks = maxBytes < lists.maxBytes();
         lists.setMaxBytes(maxBytes);
-        if (shrinks && heapBytes() > maxBytes) {
+        if (shrinks && status.heapBytes() > maxBytes) {
             scope.relist();
         }
     }
 
     /** Whether a service is not in memory, and the store can be expected to deliver it. */
     boolean isLoading(String service) {
-        return !holds(service) && !scope.isAbsent(service) && storeError() == null;
+        return !status.holds(service) && !scope.isAbsent(service) && status.storeError() == null;
     }
 
     /**
-     * Lets the table hold only the services that are used, if all do not fit into {@link #maxBytes}. Such a table has to be
+     * Lets the table hold only the services that are used, if all do not fit into {@link TableStatus#maxBytes}. Such a table has to be
      * read with {@link #find} and {@link #subscribe}, which load a service. Call it before {@link #start}. Blocks to read
      * the saved names.
      *
@@ -204,21 +195,6 @@ public final class EndpointTable implements Lookup {
         return this;
     }
 
-    /** Returns the limit of {@link #withMaxBytes}. */
-    public long maxBytes() {
-        return lists.maxBytes();
-    }
-
-    /** Returns an estimate of the memory of all instances. */
-    public long heapBytes() {
-        return model.usage().bytes();
-    }
-
-    /** Returns how often a record was ignored, because it is invalid or exceeds the limits of a registration. */
-    public long ignoredRecords() {
-        return lists.reader().ignored();
-    }
-
     /** Starts to list and watch, with retries until {@link #close}. */
     public void start() {
         loop.run(() -> {
@@ -233,14 +209,9 @@ public final class EndpointTable implements Lookup {
             scope.close();
             sites.close();
             omissions.close();
-            suspects.close();
+            keeper.close();
             review.close();
         });
-    }
-
-    /** Completes when the first complete list is loaded, which may be a stale one. */
-    public Future<Void> ready() {
-        return ready.future();
     }
 
     @Override
@@ -248,21 +219,15 @@ public final class EndpointTable implements Lookup {
         if (!scope.expectsSaved() || startLookups.getAndUpdate(count -> Math.max(0, count - 1)) == 0) {
             return Lookup.super.awaitStart();
         }
-        return loop.call(() -> loop.withTimeout(TableScope.FIRST_LOOKUP_MS, ready()))
+        return loop.call(() -> loop.withTimeout(TableScope.FIRST_LOOKUP_MS, status.ready()))
                 .recover(timeout -> Lookup.super.awaitStart());
-    }
-
-    /** Whether it serves {@link SavedLists}, and has all services that existed when the lists were saved. Thread-safe. */
-    public boolean hasAllFromDisk() {
-        return scope.hasAllFromDisk();
     }
 
     TableScope scope() {
         return scope;
     }
 
-    /** Returns the current snapshot; empty before {@link #ready} completes. Thread-safe, never blocks. */
-    public TableSnapshot snapshot() {
+    TableSnapshot snapshot() {
         return model.snapshot();
     }
 
@@ -293,7 +258,7 @@ public final class EndpointTable implements Lookup {
     public Future<Void> expireUses() {
         return loop.call(() -> {
             Predicate<String> watched = name -> uses.watched().contains(name)
-                    && (!holds(name) || snapshot().view(name).exists());
+                    && (!status.holds(name) || snapshot().view(name).exists());
             uses.expire(loop.monotonicMs(), watched.or(topics::hasSubscribers));
             sites.expireUses();
             return Future.succeededFuture();
@@ -302,7 +267,7 @@ public final class EndpointTable implements Lookup {
 
     @Override
     public Future<Found> inspect(String service) {
-        if (!ready().succeeded()) {
+        if (!status.ready().succeeded()) {
             return awaitStart().compose(started -> inspect(service));
         }
         TableSnapshot snapshot = snapshot();
@@ -324,82 +289,14 @@ public final class EndpointTable implements Lookup {
                 .compose(sites::withCopies);
     }
 
-    /**
-     * Returns the version of all services, also if the table does not hold them: it then watches the store for some minutes.
-     * Fails with {@link NotLoadedException}.
-     */
-    public Future<Version> versionOfAll() {
-        return loop.call(() -> scope.indexOfAll(() -> snapshot().index())
-                .map(index -> new Version(snapshot().version().generation(), index, index)));
-    }
-
-    /**
-     * Begins to read all instances from the store, whatever the table holds.
-     *
-     * @param candidates selects the records that are worth decoding by their text
-     */
-    public InstancePages pages(Predicate<String> candidates) {
-        return new InstancePages(loop.callersLoop(), store, candidates, lists.reader());
-    }
-
-    /** See {@link TableSnapshot#holdsAll}. Thread-safe. */
-    public boolean holdsAll() {
-        return snapshot().holdsAll();
-    }
-
-    /** See {@link TableSnapshot#heldServices}. Thread-safe. */
-    public int heldServices() {
-        return snapshot().heldServices();
-    }
-
-    /** Whether the store is known to have instances. Thread-safe. */
-    public boolean knowsInstances() {
-        TableSnapshot snapshot = snapshot();
-        return snapshot.views().stream().anyMatch(view -> !view.instances().isEmpty())
-                || (!snapshot.holdsAll() && scope.hasCountedInstances());
-    }
-
-    /** Returns the number of stored instances of up to 8 KiB. Thread-safe. */
-    public int ordinaryInstances() {
-        return model.usage().ordinaryInstances();
-    }
-
-    /** Whether the table is nearly full, and a larger service would give way to this one. Thread-safe. */
-    public boolean makesRoomFor(String service) {
-        BudgetShares.Largest other = model.usage().givingWay();
-        return other != null && !other.includes(service);
-    }
-
-    /** Returns the memory of the {@link #ordinaryInstances}. Thread-safe. */
-    public long ordinaryBytes() {
-        return model.usage().ordinaryBytes();
-    }
-
     @Override
     public @Nullable Version version() {
-        return ready().succeeded() ? snapshot().version() : null;
+        return status.ready().succeeded() ? snapshot().version() : null;
     }
 
-    /** Returns a service, as soon as the table is ready. */
-    public Future<ServiceView> service(String name) {
-        return ready.future().compose(ignored -> find(name)).map(Found::view);
-    }
-
-    /** Returns the milliseconds since the table was last known to be current. */
     @Override
     public long ageMs() {
         return scope.age().ageMs(loop.nanoTime());
-    }
-
-    /** Returns the error of the last query to the store, which runs every few seconds; null if it succeeded. */
-    public @Nullable String storeFailure() {
-        Throwable error = storeError();
-        return error == null ? null : String.valueOf(error.getMessage());
-    }
-
-    /** Returns the exception of {@link #storeFailure}. */
-    public @Nullable Throwable storeError() {
-        return scope.age().failure();
     }
 
     @Override
@@ -407,24 +304,6 @@ public final class EndpointTable implements Lookup {
         return scope.freshness();
     }
 
-    /**
-     * Whether the table was loaded from one member without a quorum and may lack recent changes. Once a quorum has
-     * confirmed the table, it is never stale again; {@link #ageMs} then grows instead.
-     */
-    public boolean isStale() {
-        return freshness().isAtBest(Freshness.STALE);
-    }
-
-    /** Whether the table may lack recent changes: it {@link #isStale}, or the store does not respond. */
-    public boolean isOutdated() {
-        return freshness() != Freshness.CURRENT;
-    }
-
-    /**
-     * Subscribes to a service. The listener receives the current state as soon as the table is ready, then each change.
-     *
-     * @param listener called on the caller's context
-     */
     @Override
     public Subscription subscribe(String service, EndpointListener listener) {
         return observe(service, (view, reset) -> {
@@ -451,147 +330,6 @@ public final class EndpointTable implements Lookup {
             subscriber.close();
             loop.run(() -> topics.remove(service, subscriber));
         };
-    }
-
-    /**
-     * Subscribes to changes of any service. The listener is called as soon as the table is ready, then after each
-     * change; changes in quick succession are reported once.
-     *
-     * @param listener called on the caller's context
-     */
-    public Subscription subscribeAll(Runnable listener) {
-        return observe(UpdateNotifier.ALL, (none, reset) -> listener.run());
-    }
-
-    /**
-     * Completes when the snapshot has reached {@code revision}, which must be that of an instance change. Fails after
-     * the timeout.
-     */
-    public Future<Void> awaitRevision(long revision, long timeoutMs) {
-        return await(() -> snapshot().revision() >= revision, timeoutMs);
-    }
-
-    private Future<Void> await(BooleanSupplier condition, long timeoutMs) {
-        return loop.call(() -> {
-            if (condition.getAsBoolean()) {
-                return Future.succeededFuture();
-            }
-            Waiter waiter = new Waiter(condition, Promise.promise());
-            waiters.add(waiter);
-            return loop.withTimeout(timeoutMs, waiter.reached().future()).onFailure(timeout -> waiters.remove(waiter));
-        });
-    }
-
-    /** Completes when lookups of a service show its change at {@code revision}. Fails after the timeout. */
-    public Future<Void> awaitRevision(String service, long revision, long timeoutMs) {
-        return await(() -> scope.hasReached(service, revision), timeoutMs);
-    }
-
-    /** Whether a service is in memory, so that a lookup does not ask the store. Thread-safe. */
-    public boolean holds(String service) {
-        return ready().succeeded() && snapshot().holds(service);
-    }
-
-    /**
-     * Removes the suspects of a service from the tables of all agents. Returns their number in this table, once the
-     * store has recorded it. Writes nothing for a name without instances and history. Fails if the store is unavailable.
-     */
-    public Future<Integer> confirmLosses(String service) {
-        return confirmLosses(service, "", store);
-    }
-
-    /**
-     * Like {@link #confirmLosses(String)}, with other credentials than those of the table.
-     *
-     * @param user for the history; empty for none
-     */
-    public Future<Integer> confirmLosses(String service, String user, KeyValue writer) {
-        return loop.call(() -> {
-            ServiceView view = snapshot().service(service);
-            Future<Boolean> known = view.instances().isEmpty()
-                    ? LossConfirmation.isKnown(loop, store, service)
-                    : Future.succeededFuture(true);
-            return known.compose(exists ->
-                            exists ? LossConfirmation.write(loop, writer, service, user) : Future.succeededFuture(0L))
-                    .compose(revision -> {
-                        if (holdsAll()) {
-                            return awaitRevision(revision, CONFIRM_TIMEOUT_MS);
-                        }
-                        suspects.confirmed(service);
-                        return Future.succeededFuture();
-                    })
-                    .map(view.suspects());
-        });
-    }
-
-    /**
-     * Decides about instances that were lost before this table was loaded, as if it had listed them. Does nothing if the
-     * service has endpoints, and leaves out those that are back with a status, which the history may not have yet.
-     *
-     * @param lost the instances, with the time since their loss in milliseconds
-     */
-    public void restoreLosses(String service, Map<Instance, Long> lost) {
-        loop.run(() -> {
-            if (snapshot().service(service).endpoints().isEmpty()) {
-                addLosses(service, lost);
-            }
-        });
-    }
-
-    /** Like {@link #restoreLosses}, on the table's loop, and also for a service with endpoints. */
-    public void addLosses(String service, Map<Instance, Long> lost) {
-        suspects.add(service, lost);
-    }
-
-    /**
-     * Lets the status and the tags of an instance of this agent outrank its stored record, until that agrees. Thread-safe.
-     *
-     * @param written whether the store has them, so that they only replace those of an earlier call
-     */
-    public void overrule(Instance latest, boolean written) {
-        loop.run(() -> {
-            if (model.corrections.unconfirmed().overrule(latest, written)) {
-                // A table has its lists before it is ready, while it waits for those of other sites.
-                refresh(Set.of(latest.service()));
-                if (ready().succeeded()) {
-                    review.runSoon();
-                }
-            }
-        });
-    }
-
-    /** Sets the instances whose guessed address leads to another container on this host. The table's loop runs the test. */
-    public void setHidden(Predicate<Instance> instances) {
-        loop.run(() -> review.setHidden(instances));
-    }
-
-    public DoubtReport doubts() {
-        return review.report;
-    }
-
-    /** Returns how many failing instances get traffic under a rule. Thread-safe. */
-    public long keptInstances() {
-        return snapshot().views().stream().mapToLong(ServiceView::kept).sum();
-    }
-
-    /** Returns how many probes of unconfirmed endpoints this table has begun. Thread-safe. */
-    public long probes() {
-        return review.probes();
-    }
-
-    /** Returns an estimate of the number of agents, which paces the probes. Thread-safe. */
-    public long fleetSize() {
-        return Math.max(assumedFleetSize, store.pacing().crowd().agents());
-    }
-
-    /** Sets the {@link #fleetSize} for as long as the store does not tell it. Thread-safe. */
-    public void assumeFleetSize(long agents) {
-        assumedFleetSize = agents;
-    }
-
-    /** Ends the probes of unconfirmed endpoints for good, in a benchmark that runs thousands of agents on one host. */
-    public void stopProbing() {
-        loop.run(review::close);
     }
 
     boolean hasProbes() {
@@ -676,20 +414,19 @@ public final class EndpointTable implements Lookup {
         public void changed(Set<String> services, boolean reset) {
             sites.review();
             publish(services, reset);
-            suspects.follow();
+            keeper.follow();
             if (model.corrections.takeReappeared()
                     || services.stream().anyMatch(model.corrections.unconfirmed()::hasGuessedAddresses)) {
                 review.runSoon();
             }
             omissions.changed();
-            waiters.removeIf(waiter ->
-                    waiter.condition().getAsBoolean() && waiter.reached().tryComplete());
+            barrier.changed();
         }
 
         @Override
         public void loaded() {
             sites.review();
-            (ready().succeeded() ? ready() : sites.loaded()).onSuccess(copies -> {
+            (status.ready().succeeded() ? status.ready() : sites.loaded()).onSuccess(copies -> {
                 ready.tryComplete();
                 topics.changedAny();
                 sites.loadCopies(topics.names());

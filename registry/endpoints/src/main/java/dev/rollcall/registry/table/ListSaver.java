@@ -105,7 +105,7 @@ final class ListSaver {
                 changed();
             }
         });
-        table.ready().onSuccess(ready -> {
+        table.status().ready().onSuccess(ready -> {
             holdCopies();
             changed();
         });
@@ -137,7 +137,7 @@ final class ListSaver {
     private void holdCopies() {
         if (!table.directory().links().isEmpty() && table.scope().isOnDemand()) {
             for (String name : names()) {
-                if (table.holds(name)) {
+                if (table.status().holds(name)) {
                     ServiceRules rules = table.snapshot().view(name).rules();
                     for (String site : table.directory().failoverOf(rules).to()) {
                         var unused = table.site(site).inspect(name);
@@ -170,14 +170,14 @@ final class ListSaver {
 
     /** A voter has its store, and an agent that the store refuses must not serve the lists after a restart. */
     private boolean isForbidden() {
-        return !table.scope().isOnDemand() || owner.isRefusal(table.storeError());
+        return !table.scope().isOnDemand() || owner.isRefusal(table.status().storeError());
     }
 
     private Future<Void> save() {
         if (isForbidden()) {
             return delete();
         }
-        if (!table.ready().succeeded() || table.freshness() == Freshness.SAVED) {
+        if (!table.status().ready().succeeded() || table.freshness() == Freshness.SAVED) {
             return Future.succeededFuture();
         }
         SavedListsFile.Lists lists = lists();
@@ -261,7 +261,7 @@ final class ListSaver {
                 owner.access(),
                 current,
                 table.snapshot().revision(),
-                table.fleetSize(),
+                table.review().fleetSize(),
                 table.freshness() != Freshness.CURRENT,
                 unreachable);
     }
@@ -269,7 +269,9 @@ final class ListSaver {
     /** Returns the local table, and those of other sites that have lists, by site. */
     private Map<String, EndpointTable> tables() {
         Map<String, EndpointTable> tables = new TreeMap<>(table.sites().opened());
-        tables.values().removeIf(copies -> !copies.ready().succeeded() || owner.isRefusal(copies.storeError()));
+        tables.values()
+                .removeIf(copies -> !copies.status().ready().succeeded()
+                        || owner.isRefusal(copies.status().storeError()));
         tables.put(SavedListsFile.LOCAL, table);
         return tables;
     }

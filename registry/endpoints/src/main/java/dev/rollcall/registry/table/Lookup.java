@@ -21,7 +21,11 @@ public interface Lookup {
         return site(target.site()).find(target.service());
     }
 
-    /** See {@link EndpointTable#subscribe}. */
+    /**
+     * Subscribes to a service. The listener receives the current state as soon as the table is ready, then each change.
+     *
+     * @param listener called on the caller's context
+     */
     Subscription subscribe(String service, EndpointListener listener);
 
     default Subscription subscribe(Target target, EndpointListener listener) {
@@ -82,7 +86,7 @@ public interface Lookup {
     @Nullable
     Version version();
 
-    /** See {@link EndpointTable#ageMs}. */
+    /** Returns the milliseconds since the table was last known to be current. */
     long ageMs();
 
     /** Returns how current the lists are. */

@@ -93,7 +93,8 @@ public final class SavedLists {
     public SavedLists(EndpointTable table, Path path, Owner owner) {
         this.table = table;
         this.loop = table.loop;
-        this.file = new SavedListsFile(path, (int) Math.min(MAX_BYTES, table.maxBytes() / 2));
+        this.file = new SavedListsFile(
+                path, (int) Math.min(MAX_BYTES, table.status().maxBytes() / 2));
         this.owner = owner;
         this.saver = new ListSaver(table, file, owner, boot);
         try {
@@ -147,7 +148,7 @@ public final class SavedLists {
     }
 
     private void awaitStore(long responseMs) {
-        table.ready().onSuccess(listed -> pending = null);
+        table.status().ready().onSuccess(listed -> pending = null);
         var noKey = new KeyValue.Range(InstanceRecord.INSTANCES, InstanceRecord.INSTANCES + "\0", 1, true, 0, true);
         Promise<Void> reached = Promise.promise();
         table.store.sample(noKey, 0).onComplete(read -> reached.tryComplete(), reached::tryFail);
@@ -172,7 +173,7 @@ public final class SavedLists {
 
     /** An early failure decides nothing: an election may end, or a member without a quorum may send its own list. */
     private void awaitList(long waitedMs) {
-        Throwable error = table.storeError();
+        Throwable error = table.status().storeError();
         if (error != null && waitedMs >= RESPONSE_MS) {
             restore(error);
         } else if (waitedMs >= LIST_MS) {
@@ -188,14 +189,14 @@ public final class SavedLists {
         if (content == null || table.snapshot().revision() > 0) {
             return;
         }
-        if (owner.isRefusal(cause) || owner.isRefusal(table.storeError())) {
+        if (owner.isRefusal(cause) || owner.isRefusal(table.status().storeError())) {
             table.scope().expectSaved(Set.of());
             ignore("the store refuses this agent");
             return;
         }
         ListAge saved = new ListAge.Fixed(false, currentNanos, cause);
         long revision = content.header().revision();
-        table.assumeFleetSize(content.header().fleetSize());
+        table.review().assumeFleetSize(content.header().fleetSize());
         List<EndpointTable> restored = new ArrayList<>();
         // This site sorts first, and its directory names the others.
         content.bySite().forEach((site, lists) -> {
@@ -217,7 +218,7 @@ public final class SavedLists {
         restored.forEach(ofSite -> ofSite.readers.loaded());
         LOG.warn(
                 "serving the saved lists of {} service(s), which are {} s old, until the store is available: {}",
-                table.heldServices(),
+                table.status().heldServices(),
                 table.ageMs() / 1_000,
                 cause.getMessage());
         restored.forEach(this::awaitReplacement);
@@ -225,10 +226,10 @@ public final class SavedLists {
 
     private void awaitReplacement(EndpointTable restored) {
         if (restored.freshness() != Freshness.SAVED || restored.scope().isClosed()) {
-            restored.assumeFleetSize(0);
+            restored.review().assumeFleetSize(0);
             return;
         }
-        Throwable error = restored.storeError();
+        Throwable error = restored.status().storeError();
         if (owner.isRefusal(error)) {
             LOG.warn(
                     "{}: dropping the saved lists, because the store refuses this agent", restored.model.lists.title());

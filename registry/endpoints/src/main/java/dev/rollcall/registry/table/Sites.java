@@ -93,6 +93,11 @@ public final class Sites {
         scope = new OnDemand(held.allowed(), held.always(), held.pinned(), null);
     }
 
+    /** Returns the name of this site and its links. */
+    public SiteDirectory directory() {
+        return local.directory();
+    }
+
     /** Adds a listener of the links and of the name of this site, which runs on the table's loop. */
     public void onChange(Runnable listener) {
         loop.run(() -> listeners.add(listener));
@@ -109,12 +114,14 @@ public final class Sites {
     }
 
     public long heapBytes() {
-        return tables.values().stream().mapToLong(EndpointTable::heapBytes).sum();
+        return tables.values().stream()
+                .mapToLong(one -> one.status().heapBytes())
+                .sum();
     }
 
     public long heapBytes(String site) {
         EndpointTable table = tables.get(site);
-        return table == null ? 0 : table.heapBytes();
+        return table == null ? 0 : table.status().heapBytes();
     }
 
     /** Whether the importer or this agent leaves out instances of a site at its limit. */
@@ -146,16 +153,23 @@ public final class Sites {
                 : Math.max(1, loop.currentTimeMillis() - link.sinceMs());
     }
 
+    /** Returns the copies of a linked site when they have their first list. Fails with {@link NotLoadedException}. */
+    public Future<AllServices> copies(String site) {
+        return table(site).map(EndpointTable::all);
+    }
+
     /** Returns the table of a linked site when it has its first list. Fails with {@link NotLoadedException}. */
-    public Future<EndpointTable> table(String site) {
+    Future<EndpointTable> table(String site) {
         EndpointTable known = tables.get(site);
-        if (known != null && known.ready().succeeded()) {
+        if (known != null && known.status().ready().succeeded()) {
             return Future.succeededFuture(known);
         }
         return loop.call(() -> {
             EndpointTable table = open(site);
-            String failure = table == null ? "it has no link" : table.storeFailure();
-            Future<Void> ready = table == null || failure != null ? Future.failedFuture(failure) : table.ready();
+            String failure = table == null ? "it has no link" : table.status().storeFailure();
+            Future<Void> ready = table == null || failure != null
+                    ? Future.failedFuture(failure)
+                    : table.status().ready();
             return loop.withTimeout(LOAD_MS, ready)
                     .map(table)
                     .recover(cause -> Future.failedFuture(new NotLoadedException("the site " + site, cause)));
@@ -165,7 +179,7 @@ public final class Sites {
     /** Like {@link #lagMs}, for the copies that this agent holds. */
     long ageMs(String site) {
         EndpointTable table = tables.get(site);
-        return Math.max(lagMs(site), table != null && table.storeError() != null ? table.ageMs() : 0);
+        return Math.max(lagMs(site), table != null && table.status().storeError() != null ? table.ageMs() : 0);
     }
 
     /** Returns the tables that are started, by site. */
@@ -193,7 +207,7 @@ public final class Sites {
                     site,
                     (value, decoded) -> SiteCopy.decode(site, value, decoded),
                     changed -> copiesChanged(table, changed));
-            table.review.close(); // that of the local table includes the copies
+            table.review().close(); // that of the local table includes the copies
             tables.put(site, table);
             table.start();
         }
@@ -203,7 +217,7 @@ public final class Sites {
     private void copiesChanged(EndpointTable table, Set<String> services) {
         refresh(services);
         if (services.stream().anyMatch(table.model.corrections.unconfirmed()::concerns)) {
-            local.review.runSoon();
+            local.review().runSoon();
         }
     }
 
@@ -335,7 +349,7 @@ public final class Sites {
         Set<String> services = new HashSet<>(model.snapshot().names());
         tables.values().forEach(table -> services.addAll(table.snapshot().names()));
         refresh(services);
-        local.review.runSoon();
+        local.review().runSoon();
         List.copyOf(listeners).forEach(Runnable::run);
         if (!ticking) {
             tick();
@@ -362,7 +376,7 @@ public final class Sites {
     private void refresh(Collection<String> services) {
         Set<String> standbyChanged = new HashSet<>();
         local.publish(model.refresh(services, standbyChanged), false);
-        if (local.ready().succeeded()) {
+        if (local.status().ready().succeeded()) {
             topics.changed(standbyChanged, false);
             topics.resume();
         }
@@ -385,7 +399,7 @@ public final class Sites {
     private void warnIfDenied() {
         boolean before = denied;
         denied = tables.values().stream()
-                .anyMatch(table -> table.storeError() instanceof KeyValueException e && e.isDenied());
+                .anyMatch(table -> table.status().storeError() instanceof KeyValueException e && e.isDenied());
         if (denied && !before) {
             LOG.warn("this agent sees no other site and cannot fail over: let its user read rollcall/sites/");
         }

@@ -23,12 +23,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@link ProbeRound}s of a table and of its copies of other sites, and publishes the lists that they change. Confined to their loop.
+ * Corrects a table by what this agent knows beyond the store. It runs the {@link ProbeRound}s of the table and of its copies of other
+ * sites, and publishes the lists that they change. Confined to their loop, except for the public methods.
  *
  * <p>A review runs every second while anything is unconfirmed. Otherwise it runs only when the table would become old, and finds nothing
  * to do.
  */
-final class TableReview {
+public final class TableReview {
     private static final long INTERVAL_MS = 1_000;
 
     /** Results within this time change a list once. It is the longer one while many endpoints are probed. */
@@ -36,13 +37,14 @@ final class TableReview {
 
     private static final long MAX_BATCH_MS = 100;
 
-    final DoubtReport report = new DoubtReport();
+    private final DoubtReport report = new DoubtReport();
 
     private final EndpointTable local;
     private final MassLossProtection protection;
     private final EventLoop loop;
     private final @Nullable Prober prober;
     private final @Nullable ProbeRound round;
+    private volatile long assumedFleetSize;
     private long agents;
     private long timer = -1;
     private long dueMs = Long.MAX_VALUE;
@@ -88,9 +90,52 @@ final class TableReview {
         this.round = prober == null ? null : new ProbeRound(prober, loop.random());
     }
 
-    /** Thread-safe. */
-    long probes() {
+    /**
+     * Lets the status and the tags of an instance of this agent outrank its stored record, until that agrees.
+     *
+     * @param written whether the store has them, so that they only replace those of an earlier call
+     */
+    public void overrule(Instance latest, boolean written) {
+        loop.run(() -> {
+            if (local.model.corrections.unconfirmed().overrule(latest, written)) {
+                // A table has its lists before it is ready, while it waits for those of other sites.
+                local.refresh(Set.of(latest.service()));
+                if (local.status().ready().succeeded()) {
+                    runSoon();
+                }
+            }
+        });
+    }
+
+    /** Sets the instances whose guessed address leads to another container on this host. The table's loop runs the test. */
+    public void setHidden(Predicate<Instance> instances) {
+        if (round != null) {
+            loop.run(() -> round.setHidden(instances));
+        }
+    }
+
+    public DoubtReport doubts() {
+        return report;
+    }
+
+    /** Returns how many probes of unconfirmed endpoints this table has begun. */
+    public long probes() {
         return prober == null ? 0 : prober.started();
+    }
+
+    /** Returns an estimate of the number of agents, which paces the probes. */
+    long fleetSize() {
+        return Math.max(assumedFleetSize, local.store.pacing().crowd().agents());
+    }
+
+    /** Sets the number of agents, which paces the probes, for as long as the store does not tell it. */
+    public void assumeFleetSize(long estimate) {
+        assumedFleetSize = estimate;
+    }
+
+    /** Ends the probes of unconfirmed endpoints for good, in a benchmark that runs thousands of agents on one host. */
+    public void stopProbing() {
+        loop.run(this::close);
     }
 
     /** Asks the store for its notices of missing agents, unless no probe could follow them. */
@@ -106,12 +151,6 @@ final class TableReview {
             if (!closed && records.agentMissing(key, missing, loop.monotonicMs())) {
                 runSoon();
             }
-        }
-    }
-
-    void setHidden(Predicate<Instance> instances) {
-        if (round != null) {
-            round.setHidden(instances);
         }
     }
 
@@ -160,14 +199,18 @@ final class TableReview {
         // The copies come first, so that a list fails over only to endpoints whose results it has.
         tables.add(own);
         // Members that survive an outage count only the agents that still reach them.
-        agents = Math.max(local.fleetSize(), freshness == Freshness.CURRENT ? 0 : agents);
+        agents = Math.max(fleetSize(), freshness == Freshness.CURRENT ? 0 : agents);
         if (freshness == Freshness.OLD || freshness == Freshness.SAVED) {
             protection.awaitOthersUntil(nowMs + INTERVAL_MS + new Crowd(agents).returnMs());
         }
         List<ProbeRound.Source> sources = tables.stream().map(Reviewed::source).toList();
         ProbeRound.begin(sources, nowMs);
         if (round != null) {
-            round.run(sources, service -> local.directory().users().of(service, agents), local.maxBytes(), nowMs);
+            round.run(
+                    sources,
+                    service -> local.directory().users().of(service, agents),
+                    local.status().maxBytes(),
+                    nowMs);
         }
         for (Reviewed reviewed : tables) {
             reviewed.table().uses().advance(nowMs);

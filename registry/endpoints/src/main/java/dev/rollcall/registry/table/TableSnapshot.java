@@ -120,6 +120,11 @@ public final class TableSnapshot {
         return views.values().stream().filter(ServiceView::isProtected).count();
     }
 
+    /** Returns how many failing instances get traffic under a rule. */
+    public long keptInstances() {
+        return views().stream().mapToLong(ServiceView::kept).sum();
+    }
+
     /** Returns the number of suspects of all services. */
     public long suspects() {
         return views.values().stream().mapToLong(ServiceView::suspects).sum();

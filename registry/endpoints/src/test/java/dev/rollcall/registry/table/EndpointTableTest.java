@@ -9,12 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.table.corrections.MassLossProtection;
 import io.vertx.core.Context;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -26,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class EndpointTableTest {
     private final Vertx vertx = Vertx.vertx();
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx);
-    private final EndpointTable table = new EndpointTable(vertx, store);
+    private final EndpointTable table = Tables.unprotected(vertx, store);
     private final List<Notification> notifications = new CopyOnWriteArrayList<>();
 
     private record Notification(List<String> ids, long index, boolean reset, Context context) {}
@@ -41,14 +43,14 @@ class EndpointTableTest {
         Records.put(store, "orders", "a");
         assertEquals(0, table.snapshot().revision());
         table.start();
-        Await.value(table.ready());
+        Await.value(table.status().ready());
         assertEquals(List.of("a"), ids(table.snapshot().service("orders")));
         Records.put(store, "orders", "b");
         awaitIds("a", "b");
         store.delete(Records.key("orders", "a"));
         awaitIds("b");
         assertEquals(1, store.listings());
-        assertEquals(List.of("b"), ids(Await.value(table.service("orders"))));
+        assertEquals(List.of("b"), ids(Await.value(service("orders"))));
     }
 
     @Test
@@ -72,7 +74,7 @@ class EndpointTableTest {
         store.down(true);
         Records.put(store, "orders", "a");
         table.start();
-        var view = table.service("orders");
+        var view = service("orders");
         table.subscribe("orders", this::notify);
         store.down(false);
         assertEquals(List.of("a"), ids(Await.value(view)));
@@ -97,7 +99,7 @@ class EndpointTableTest {
     void notifiesSubscribersOfAllServices() {
         startWith("a");
         AtomicInteger calls = new AtomicInteger();
-        Subscription all = table.subscribeAll(calls::incrementAndGet);
+        Subscription all = table.all().subscribeAll(calls::incrementAndGet);
         Await.until("first call", () -> calls.get() == 1);
         Records.put(store, "payments", "x");
         Await.until("call after a change", () -> calls.get() == 2);
@@ -209,13 +211,13 @@ class EndpointTableTest {
     void awaitRevisionWaitsForRevision() {
         startWith("a");
         long next = store.revision() + 1;
-        var revisionReached = table.awaitRevision(next, 10_000);
+        var revisionReached = table.barrier().awaitRevision(next, 10_000);
         assertFalse(revisionReached.isComplete());
         Records.put(store, "orders", "b");
         Await.value(revisionReached);
         assertTrue(table.snapshot().revision() >= next);
-        Await.value(table.awaitRevision(next, 10_000));
-        assertInstanceOf(TimeoutException.class, Await.failure(table.awaitRevision(next + 100, 10)));
+        Await.value(table.barrier().awaitRevision(next, 10_000));
+        assertInstanceOf(TimeoutException.class, Await.failure(table.barrier().awaitRevision(next + 100, 10)));
     }
 
     @Test
@@ -231,7 +233,7 @@ class EndpointTableTest {
             Records.put(store, "orders", id);
         }
         table.start();
-        Await.value(table.ready());
+        Await.value(table.status().ready());
         Await.until("watching", () -> store.openWatches() == 1);
     }
 
@@ -247,5 +249,9 @@ class EndpointTableTest {
 
     private static List<String> ids(ServiceView view) {
         return view.instances().stream().map(Instance::id).toList();
+    }
+
+    private Future<ServiceView> service(String name) {
+        return table.status().ready().compose(ready -> table.find(name)).map(Lookup.Found::view);
     }
 }

@@ -79,7 +79,7 @@ class OnDemandTableTest {
         for (int i = 20; i < MANY; i++) {
             fill(i, i + 1);
             assertTrue(table.find("s1").succeeded(), "from memory");
-            assertFalse(table.isOutdated());
+            assertFalse(table.status().isOutdated());
         }
         assertEquals(List.of("s1", "s2"), held());
         assertFalse(table.snapshot().isIncomplete());
@@ -94,7 +94,7 @@ class OnDemandTableTest {
     void largeRegistryIsCountedAndNotListed() {
         fill(0, MANY);
         start();
-        assertEquals(0, table.heapBytes());
+        assertEquals(0, table.status().heapBytes());
         assertEquals(1, store.listings(), "only the range without a service");
 
         Future<Lookup.Found> first = table.find("s7");
@@ -143,7 +143,7 @@ class OnDemandTableTest {
 
         for (int i = 0; i < 60; i++) {
             clock.advance(ofSeconds(1));
-            assertFalse(table.isOutdated(), "probes resume without renewals");
+            assertFalse(table.status().isOutdated(), "probes resume without renewals");
         }
     }
 
@@ -234,7 +234,7 @@ class OnDemandTableTest {
         store.down(true);
         clock.advance(ofSeconds(20));
 
-        assertTrue(table.isOutdated() && table.ageMs() >= 20_000);
+        assertTrue(table.status().isOutdated() && table.ageMs() >= 20_000);
         assertEquals(INSTANCES, ids("s1").size());
         for (String name : List.of("s2", "unknown")) {
             Future<Lookup.Found> found = table.find(name);
@@ -246,7 +246,7 @@ class OnDemandTableTest {
 
         store.down(false);
         clock.advance(ofSeconds(10));
-        assertFalse(table.isOutdated());
+        assertFalse(table.status().isOutdated());
         assertEquals(INSTANCES, seen.get(0).endpoints().size());
     }
 
@@ -263,7 +263,7 @@ class OnDemandTableTest {
 
         start();
         clock.advance(ofSeconds(2));
-        assertTrue(table.isStale());
+        assertTrue(table.status().isStale());
         assertEquals(List.of("s1"), held());
         assertEquals(1, table.snapshot().heldServices());
     }
@@ -384,7 +384,7 @@ class OnDemandTableTest {
         store.put("rollcall/history/lost/1", "[]");
         start(true, Set.of());
         for (String service : List.of("web", "lost", "we", "unknown")) {
-            assertEquals(0, value(table.confirmLosses(service)));
+            assertEquals(0, value(table.suspects().confirmLosses(service, "", store)));
         }
         assertEquals(
                 List.of("rollcall/instances/lost", "rollcall/instances/web", "rollcall/instances/web/w"),
@@ -419,7 +419,7 @@ class OnDemandTableTest {
         int listings = store.listings();
         store.dropWatches();
         clock.advance(ofSeconds(10));
-        assertFalse(table.isOutdated());
+        assertFalse(table.status().isOutdated());
         assertEquals(listings, store.listings());
     }
 
@@ -470,8 +470,11 @@ class OnDemandTableTest {
                 default -> Records.put(store, "s" + from % 5, "i" + random.nextInt(9));
             }
             clock.advance(ofSeconds(settleSeconds));
-            assertFalse(table.isOutdated(), "fault " + fault + ": " + table.ageMs() + " ms, " + table.storeError());
-            assertTrue(table.heapBytes() <= MAX_BYTES);
+            assertFalse(
+                    table.status().isOutdated(),
+                    "fault " + fault + ": " + table.ageMs() + " ms, "
+                            + table.status().storeError());
+            assertTrue(table.status().heapBytes() <= MAX_BYTES);
             assertEquals(
                     stored("s0"),
                     seen.get(seen.size() - 1).instances().stream()
@@ -505,7 +508,7 @@ class OnDemandTableTest {
                     calls += method.getName().equals("pacing") ? 0 : 1;
                     return method.invoke(store, arguments);
                 });
-        table = EndpointTable.withProtection(clock, counted, SilentProbes::new)
+        table = EndpointTable.of(Protection.ON, clock, counted, SilentProbes::new)
                 .withMaxBytes(MAX_BYTES)
                 .onDemand(new OnDemand(() -> !voter, always, pinned, directory.resolve("agent/used")));
         table.start();

@@ -48,15 +48,15 @@ class OverruledRecordTest {
                 ServiceRules.key("orders"),
                 ServiceRules.NONE.withFailover(toWest, "").encode().encode());
         EndpointTable table = new EndpointTable(clock, withoutCopies(), null, 0);
-        table.overrule(Records.instance("orders", "o1", first), false);
+        table.review().overrule(Records.instance("orders", "o1", first), false);
         table.start();
         clock.advance(ofMillis(500));
         assertEquals(List.of(first), statuses(table));
-        assertFalse(table.ready().isComplete());
+        assertFalse(table.status().ready().isComplete());
 
-        table.overrule(Records.instance("orders", "o1", latest), false);
+        table.review().overrule(Records.instance("orders", "o1", latest), false);
         clock.advance(ofSeconds(10));
-        Await.value(table.ready());
+        Await.value(table.status().ready());
         assertEquals(List.of(latest), statuses(table));
     }
 

@@ -60,8 +60,8 @@ class ProtectedTableTest {
         }
         table.start();
         otherAgent.start();
-        Await.value(table.ready());
-        Await.value(otherAgent.ready());
+        Await.value(table.status().ready());
+        Await.value(otherAgent.status().ready());
         Await.until("watching", () -> store.openWatches() == 2);
     }
 
@@ -115,11 +115,11 @@ class ProtectedTableTest {
         expire("a", "b", "c", "d");
         await(table, "a=suspect b=suspect c=suspect d=suspect");
         await(otherAgent, "a=suspect b=suspect c=suspect d=suspect");
-        assertEquals(4, Await.value(table.confirmLosses("orders")));
+        assertEquals(4, Await.value(table.suspects().confirmLosses("orders", "", store)));
         assertEquals("", show(table));
         await(otherAgent, "");
         assertNull(store.get("rollcall/instances/orders/a"));
-        assertEquals(0, Await.value(table.confirmLosses("orders")));
+        assertEquals(0, Await.value(table.suspects().confirmLosses("orders", "", store)));
         register("a");
         await(otherAgent, "a=passing");
     }
@@ -127,7 +127,7 @@ class ProtectedTableTest {
     @Test
     void confirmationFailsWithoutStore() {
         store.down(true);
-        Await.failure(table.confirmLosses("orders"));
+        Await.failure(table.suspects().confirmLosses("orders", "", store));
     }
 
     private NetServer listen() {

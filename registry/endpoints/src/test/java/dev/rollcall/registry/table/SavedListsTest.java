@@ -98,7 +98,9 @@ class SavedListsTest {
             assertEquals(List.of("o1", "o2"), ids("orders"));
             assertEquals(stored, table.model.lists.instances("orders"));
             assertEquals(60L * hours, table.ageMs() / 60_000);
-            assertTrue(table.freshness() == Freshness.SAVED && table.isOutdated() && !table.hasAllFromDisk());
+            assertTrue(table.freshness() == Freshness.SAVED
+                    && table.status().isOutdated()
+                    && !table.all().hasAllFromDisk());
             assertNotLoaded("unused");
         }
         List<ServiceView> orders = subscribe("orders");
@@ -109,8 +111,8 @@ class SavedListsTest {
         store.delete(Records.key("orders", "o1"));
         store.down(false);
         clock.advance(ofSeconds(15));
-        assertFalse(table.freshness() == Freshness.SAVED || table.isOutdated());
-        assertEquals(!usedOnly, table.holdsAll());
+        assertFalse(table.freshness() == Freshness.SAVED || table.status().isOutdated());
+        assertEquals(!usedOnly, table.status().holdsAll());
         assertEquals(1, orders.get(orders.size() - 1).endpoints().size());
         assertTrue(orders.get(orders.size() - 1).index() > orders.get(0).index());
         assertEquals(1, unused.get(0).endpoints().size());
@@ -210,13 +212,13 @@ class SavedListsTest {
         assertEquals(List.of("west"), subscribe("orders").get(0).failsOverTo());
         assertEquals(directory, table.directory());
         assertEquals(30, table.ageMs() / 60_000);
-        assertEquals(1_000, table.fleetSize());
+        assertEquals(1_000, table.review().fleetSize());
 
         store.delete(SiteCopy.prefix("west") + "orders/w1");
         store.down(false);
         clock.advance(ofSeconds(15));
         assertEquals(List.of("o1"), ids("orders"));
-        assertEquals(0, table.fleetSize());
+        assertEquals(0, table.review().fleetSize());
     }
 
     @Test
@@ -227,7 +229,7 @@ class SavedListsTest {
         clock.advance(ofSeconds(1));
         restartWithoutStore(ofSeconds(1));
         assertEquals(List.of(), ids("absent"));
-        assertTrue(table.hasAllFromDisk());
+        assertTrue(table.all().hasAllFromDisk());
         assertNotLoaded("other");
     }
 
@@ -340,7 +342,7 @@ class SavedListsTest {
         refused = atTheStart;
         restartWithoutStore(ofSeconds(1));
         clock.runTasks();
-        assertEquals(!atTheStart, table.holds("orders"));
+        assertEquals(!atTheStart, table.status().holds("orders"));
         refused = true;
         clock.advance(ofSeconds(6));
         assertNotLoaded("orders");

@@ -9,6 +9,7 @@ import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
@@ -31,7 +32,7 @@ class StaleTableTest {
 
     private final Vertx vertx = Vertx.vertx();
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx);
-    private final EndpointTable table = new EndpointTable(vertx, store);
+    private final EndpointTable table = Tables.unprotected(vertx, store);
     private final List<ServiceView> notifications = new CopyOnWriteArrayList<>();
 
     @AfterEach
@@ -44,10 +45,10 @@ class StaleTableTest {
     void loadsContentOfOneMemberWithItsAge() {
         startStale("a");
         assertEquals(List.of("a"), ids());
-        assertTrue(table.isStale());
+        assertTrue(table.status().isStale());
         assertTrue(table.ageMs() >= HOUR_MS, "age " + table.ageMs());
         store.down(false);
-        Await.until("confirmed", () -> !table.isStale());
+        Await.until("confirmed", () -> !table.status().isStale());
         assertTrue(table.ageMs() < HOUR_MS, "age " + table.ageMs());
     }
 
@@ -61,7 +62,7 @@ class StaleTableTest {
         store.down(false);
         Await.until("both subscribers are notified again", () -> notifications.size() == 4);
         assertEquals(List.of("a", "b"), ids());
-        assertFalse(table.isStale());
+        assertFalse(table.status().isStale());
         Records.put(store, "orders", "c");
         Await.until("followed", () -> ids().equals(List.of("a", "b", "c")));
     }
@@ -72,11 +73,11 @@ class StaleTableTest {
         store.withoutQuorum(HOUR_MS);
         Records.put(store, "orders", "b");
         table.start();
-        Await.value(table.ready());
+        Await.value(table.status().ready());
         Await.until("watching", () -> store.openWatches() == 1);
         store.down(true);
         assertEquals(List.of("a", "b"), ids());
-        assertFalse(table.isStale());
+        assertFalse(table.status().isStale());
         store.down(false);
         Records.put(store, "orders", "c");
         Await.until("followed", () -> ids().equals(List.of("a", "b", "c")));
@@ -92,14 +93,14 @@ class StaleTableTest {
         store.down(true);
         store.withoutQuorum(HOUR_MS);
         table.start();
-        Await.value(table.ready());
+        Await.value(table.status().ready());
         older.run();
         store.withoutQuorum(HOUR_MS / 2);
         int listingsBefore = store.staleListings();
         Await.until("another stale list is requested", () -> store.staleListings() > listingsBefore);
         // The list is applied on the table's loop, at the latest one task after the request.
-        Await.value(table.awaitRevision(1, 10_000));
-        Await.value(table.awaitRevision(1, 10_000));
+        Await.value(table.barrier().awaitRevision(1, 10_000));
+        Await.value(table.barrier().awaitRevision(1, 10_000));
         assertEquals(List.of("a", "b"), ids());
     }
 
@@ -164,7 +165,7 @@ class StaleTableTest {
         store.withoutQuorum(HOUR_MS);
         store.down(true);
         table.start();
-        Await.value(table.ready());
+        Await.value(table.status().ready());
     }
 
     private List<String> ids() {

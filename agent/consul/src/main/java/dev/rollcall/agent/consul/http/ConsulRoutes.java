@@ -20,9 +20,13 @@ import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.registration.ExternalRegistrar;
 import dev.rollcall.agent.discovery.registration.Registrar;
 import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.NodeList;
+import dev.rollcall.registry.local.LocalInstances;
+import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.table.ClientUses;
+import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.Sites;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
@@ -66,8 +70,11 @@ public final class ConsulRoutes {
     private final RegistrationRoutes registration;
     private final ExternalRoutes external;
 
+    /** The parts of the registry that these routes use. */
+    public record Views(Lookup lookup, Sites sites, ClientUses uses, LocalInstances instances, LocalNode node) {}
+
     public ConsulRoutes(
-            Registry registry,
+            Views views,
             Registrar registrar,
             ExternalRegistrar external,
             NodeList nodeList,
@@ -76,14 +83,14 @@ public final class ConsulRoutes {
             BlockingQueries blockingQueries,
             Gate gate) {
         this.gate = gate;
-        this.external = new ExternalRoutes(external, registrar, registry.table(), nodeList);
+        this.external = new ExternalRoutes(external, registrar, views.lookup(), nodeList);
         this.hostName = agent.hostName();
-        TableQueries queries = new TableQueries(registry.table(), catalog, lists, blockingQueries);
-        CheckDefinitions definitions = new CheckDefinitions(external.services(), registry.table(), gate);
+        TableQueries queries = new TableQueries(views.lookup(), catalog, lists, blockingQueries);
+        CheckDefinitions definitions = new CheckDefinitions(external.services(), views.lookup(), gate);
         this.catalog = CatalogRoutes.of(queries, nodeList, agent, definitions);
-        this.sites = new Datacenters(this.catalog, registry.table());
+        this.sites = new Datacenters(this.catalog, views.sites(), views.uses());
         this.cluster = new ClusterRoutes(agent, this.catalog.byNode());
-        this.services = new ServiceRoutes(registry.services(), queries, agent, gate);
+        this.services = new ServiceRoutes(views.instances(), views.node(), queries, agent, gate);
         this.registration = new RegistrationRoutes(registrar, agent.name());
     }
 

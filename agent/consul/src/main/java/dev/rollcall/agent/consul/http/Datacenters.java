@@ -8,7 +8,7 @@ import dev.rollcall.agent.consul.http.query.TableQueries;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.table.ClientUses;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Sites;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.ext.web.RoutingContext;
@@ -22,15 +22,16 @@ final class Datacenters {
     private static final long CHECK_MS = 500;
 
     private final CatalogRoutes local;
-    private final EndpointTable table;
+    private final Sites linked;
+    private final ClientUses uses;
     private final Map<String, CatalogRoutes> others = new ConcurrentHashMap<>();
 
-    Datacenters(CatalogRoutes local, EndpointTable table) {
+    Datacenters(CatalogRoutes local, Sites linked, ClientUses uses) {
         this.local = local;
-        this.table = table;
-        table.sites()
-                .onChange(() ->
-                        others.keySet().removeIf(site -> !table.directory().knows(site)));
+        this.linked = linked;
+        this.uses = uses;
+        linked.onChange(
+                () -> others.keySet().removeIf(site -> !linked.directory().knows(site)));
     }
 
     /** Returns the handler of a query over all services; see {@link Catalog#orVoter}. */
@@ -48,10 +49,10 @@ final class Datacenters {
     Handler<RoutingContext> ofWatched(BiConsumer<CatalogRoutes, RoutingContext> handler) {
         return context -> route(context, true, routes -> {
             if (routes.equals(local)) {
-                table.uses().noteCatalog();
+                uses.noteCatalog();
                 if ("any".equals(context.pathParam("state"))
                         && BlockingParameters.parse(context).isBlocking()) {
-                    table.uses().noteHealthWatch();
+                    uses.noteHealthWatch();
                 }
             }
             Catalog catalog = routes.queries().catalog();
@@ -83,7 +84,7 @@ final class Datacenters {
     /** Returns the handler of a query over the agents, which are known for this site only. */
     Handler<RoutingContext> ofAgents(Handler<RoutingContext> handler) {
         return ofAll((routes, context) -> {
-            CommonParameters.requireDatacenter(context, table.directory());
+            CommonParameters.requireDatacenter(context, linked.directory());
             handler.handle(context);
         });
     }
@@ -100,7 +101,7 @@ final class Datacenters {
     }
 
     private void route(RoutingContext context, boolean listsAll, Consumer<CatalogRoutes> handler) {
-        SiteDirectory sites = table.directory();
+        SiteDirectory sites = linked.directory();
         if (!sites.links().isEmpty() && ApiRequest.of(context).hasHeader(Forwarding.OWN_SITE)) {
             context.request().params().add("dc", sites.own());
         }

@@ -14,8 +14,9 @@ import dev.rollcall.agent.discovery.access.LocalViews;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.check.CheckView;
+import dev.rollcall.registry.local.LocalInstances;
+import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.LocalService;
-import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.Lookup;
 import io.vertx.core.Future;
@@ -37,7 +38,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Routes below {@code /v1/agent} that read the services of this agent and their health. */
-record ServiceRoutes(LocalServices services, TableQueries queries, AgentInfo agent, Gate gate) {
+record ServiceRoutes(LocalInstances instances, LocalNode node, TableQueries queries, AgentInfo agent, Gate gate) {
     private static final String MAINTENANCE = "maintenance";
     /** As in Consul; 429 is a warning for load balancers and for Consul's HTTP checks. */
     private static final Map<String, Integer> HEALTH_STATUS =
@@ -85,8 +86,7 @@ record ServiceRoutes(LocalServices services, TableQueries queries, AgentInfo age
 
     void checks(RoutingContext context) {
         Future<List<CheckView>> ofNode = gate.owned(ApiRequest.of(context), List.of(Nodes.SERVICE))
-                .compose(owned ->
-                        owned.test(Nodes.SERVICE) ? services.node().checks() : Future.succeededFuture(List.of()));
+                .compose(owned -> owned.test(Nodes.SERVICE) ? node.checks() : Future.succeededFuture(List.of()));
         Consumer<List<CheckView>> respond = views -> local(context, all -> {
             Stream<Check> own = storedChecks(agent.node()).map(check -> check.with(views));
             Stream<Check> ofServices = all.stream().flatMap(service -> service.checks().stream());
@@ -123,7 +123,8 @@ record ServiceRoutes(LocalServices services, TableQueries queries, AgentInfo age
                 return;
             }
             Instance instance = service.entry().instance();
-            Supplier<Future<Boolean>> unchanged = () -> services.find(instance.service(), instance.id())
+            Supplier<Future<Boolean>> unchanged = () -> instances
+                    .find(instance.service(), instance.id())
                     .map(found -> found.isPresent() && known.equals(hash(Local.of(found.get(), agent.datacenter()))));
             Lookup lookup = queries.lookup();
             UnaryOperator<Runnable> subscribe = wake -> lookup.observe(
@@ -227,7 +228,7 @@ record ServiceRoutes(LocalServices services, TableQueries queries, AgentInfo age
     }
 
     private void local(RoutingContext context, Consumer<List<Local>> respond) {
-        TableQueries.read(context, LocalViews.of(ApiRequest.of(context), services, gate), all -> {
+        TableQueries.read(context, LocalViews.of(ApiRequest.of(context), instances, gate), all -> {
             Stream<LocalService> sorted = all.stream().sorted(Comparator.comparing(LocalViews::sharesIds));
             respond.accept(sorted.map(one -> Local.of(one, agent.datacenter())).toList());
         });

@@ -162,7 +162,7 @@ class BlockingQueryTest {
                         0L);
             }
             Future<Response> before = block(ORDERS);
-            agent.registry.table().restoreLosses("orders", lost);
+            agent.registry.table().suspects().restoreLosses("orders", lost);
             assertEquals(3, Await.value(before).array().size());
             Future<Response> after = block(ORDERS);
             // A query with an unknown index, which is sent later, ends first.
@@ -209,7 +209,7 @@ class BlockingQueryTest {
     @Test
     void refusesConsistentQueriesWhileTheTableIsOutdated() {
         agent.faulty.down(true);
-        Await.until("the table is outdated", agent.registry.table()::isOutdated);
+        Await.until("the table is outdated", agent.registry.table().status()::isOutdated);
         assertEquals(500, agent.get(ORDERS + "?consistent").status());
         assertEquals("false", agent.get(ORDERS).headers().get("X-Consul-KnownLeader"));
     }

@@ -97,6 +97,7 @@ class CatalogWritesTest {
                 30,
                 fixture.registry
                         .table()
+                        .all()
                         .snapshot()
                         .service("db")
                         .instances()

@@ -22,6 +22,7 @@ import dev.rollcall.registry.external.ExternalNodes;
 import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.heartbeat.HeartbeatInstances;
 import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.LocalServicesOptions;
@@ -36,8 +37,8 @@ import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.OnDemand;
+import dev.rollcall.registry.table.Protection;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;
@@ -104,20 +105,18 @@ final class ConsulFixture implements AutoCloseable {
     ConsulFixture(List<ServiceDefinition> configured, boolean withFaults, boolean usedOnly) {
         store = withFaults ? faulty : new EtcdKeyValue(new EtcdClient(vertx, backend));
         registry = Registry.create(
-                vertx,
+                new VertxEventLoop(vertx),
                 store,
-                HostResolver.ofChecks(vertx, 8)::resolve,
+                on -> new Probes(on, HostResolver.ofChecks(vertx, 8)::resolve),
                 new AgentIdentity("n1", 7),
-                LocalServicesOptions.of(configured, Duration.ofMillis(100)),
-                withFaults
-                        ? EndpointTable.withProtection(vertx, store, HostLookup.system(vertx))
-                        : new EndpointTable(vertx, store));
+                withFaults ? Tables.of(Protection.ON, vertx, store) : Tables.unprotected(vertx, store),
+                LocalServicesOptions.of(configured, Duration.ofMillis(100)));
         if (usedOnly) {
             registry.table().onDemand(new OnDemand(() -> true, true, Set.of(), null));
         }
         catalog = new Catalog(
                 vertx,
-                registry.table(),
+                registry.table().all(),
                 true,
                 10_000,
                 new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES, () -> null));
@@ -140,26 +139,46 @@ final class ConsulFixture implements AutoCloseable {
                 List.of(new HostPort("127.0.0.1", 8600)),
                 "consul");
         EventLoop loop = new VertxEventLoop(vertx);
-        ExternalServices external = new ExternalServices(loop, store, registry.table());
+        ExternalServices external = new ExternalServices(
+                loop, store, registry.table().all(), registry.table().barrier());
         NodeList nodes = new NodeList(
                 loop,
                 store,
                 new ServerList(agent.members(), loop::nanoTime),
                 self,
-                registry.table()::isOutdated,
+                registry.table().status()::isOutdated,
                 1 << 20);
         registry.services().node().onChange(nodes::selfChanged);
         server = vertx.createHttpServer();
         Router router = Router.router(vertx);
         Registrar registrar = new Registrar(
-                registry,
-                new InstanceRequests(loop, store, registry.services(), registry.table()),
+                new Registrar.Local(
+                        registry.services().instances(),
+                        registry.services().registrar(),
+                        registry.services().checks(),
+                        registry.services().modes(),
+                        registry.services().node(),
+                        registry.services().site()),
+                registry.table(),
+                registry.table().barrier(),
+                new InstanceRequests(
+                        loop,
+                        store,
+                        "n1",
+                        registry.services().instances(),
+                        registry.services().modes(),
+                        registry.table().barrier()),
                 new HeartbeatInstances(
-                        loop, store, store, registry.table(), on -> new Probes(on, HostLookup.system(vertx))),
+                        loop, store, store, registry.table().barrier(), on -> new Probes(on, HostLookup.system(vertx))),
                 "n1",
                 "");
         routes = new ConsulRoutes(
-                registry,
+                new ConsulRoutes.Views(
+                        registry.table(),
+                        registry.table().sites(),
+                        registry.table().uses(),
+                        registry.services().instances(),
+                        registry.services().node()),
                 registrar,
                 new ExternalRegistrar(registrar, external, new ExternalNodes(loop, store, external), nodes),
                 nodes,
@@ -170,8 +189,8 @@ final class ConsulFixture implements AutoCloseable {
         routes.mountOn(router);
         Await.value(server.requestHandler(router).listen(0, "127.0.0.1"));
         registry.start();
-        registry.services().setHostAddress("10.0.0.9");
-        Await.value(registry.table().ready());
+        registry.services().setHostAddress("10.0.0.9", "");
+        Await.value(registry.table().status().ready());
     }
 
     static Instance instance(String service, String id, Status status, List<String> tags, Map<String, String> meta) {
@@ -196,6 +215,7 @@ final class ConsulFixture implements AutoCloseable {
         Await.until(
                 "the table contains the instance",
                 () -> registry.table()
+                        .all()
                         .snapshot()
                         .service(instance.service())
                         .instances()
@@ -206,7 +226,7 @@ final class ConsulFixture implements AutoCloseable {
         write(new Delete(InstanceRecord.instanceKey(service, id)));
         Await.until(
                 "the table no longer contains the instance",
-                () -> registry.table().snapshot().service(service).instances().stream()
+                () -> registry.table().all().snapshot().service(service).instances().stream()
                         .noneMatch(instance -> instance.id().equals(id)));
     }
 

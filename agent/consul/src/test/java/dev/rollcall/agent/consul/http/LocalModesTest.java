@@ -46,7 +46,8 @@ class LocalModesTest {
             assertEquals(400, response.status());
             assertTrue(response.body().toString().contains("flags or services file"), response.body()::toString);
         }
-        assertEquals(1, Await.value(agent.registry.services().list()).size());
+        assertEquals(
+                1, Await.value(agent.registry.services().instances().list()).size());
     }
 
     /** A saved service can have the id, if the configuration got it later. */
@@ -58,9 +59,10 @@ class LocalModesTest {
                 .withoutPortCheck()
                 .attributes(none -> none.withNames("", "db-1"))
                 .build();
-        Await.value(agent.registry.services().register(saved, false));
+        Await.value(agent.registry.services().registrar().register(saved, false, ""));
         put("/v1/agent/service/deregister/db-1", "");
-        assertEquals(1, Await.value(agent.registry.services().list()).size());
+        assertEquals(
+                1, Await.value(agent.registry.services().instances().list()).size());
     }
 
     private void put(String path, String body) {

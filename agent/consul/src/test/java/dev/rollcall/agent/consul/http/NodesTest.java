@@ -109,7 +109,9 @@ class NodesTest {
         assertEquals(1, passing("web"));
         put("/v1/agent/check/fail/disk?note=full", "");
         assertEquals(0, passing("web"));
-        assertEquals(List.of(), agent.registry.table().snapshot().service("web").endpoints());
+        assertEquals(
+                List.of(),
+                agent.registry.table().all().snapshot().service("web").endpoints());
         JsonArray checks = first("/v1/health/service/web").getJsonArray("Checks");
         assertEquals(
                 List.of("n1 serfHealth passing", "n1 disk critical"),
@@ -191,7 +193,7 @@ class NodesTest {
                         .object()
                         .getJsonObject("Services")
                         .fieldNames());
-        assertEquals(List.of(), agent.registry.table().snapshot().services());
+        assertEquals(List.of(), agent.registry.table().all().snapshot().services());
     }
 
     @Test
@@ -209,7 +211,8 @@ class NodesTest {
                 "10.0.0.8",
                 first("/v1/catalog/service/replica?node-meta=env:prod").getString("ServiceAddress"));
         assertEquals(
-                List.of(), agent.registry.table().snapshot().service("replica").endpoints());
+                List.of(),
+                agent.registry.table().all().snapshot().service("replica").endpoints());
         assertEquals(List.of("RDS ping critical"), checks("/v1/health/state/critical"));
         put("/v1/catalog/deregister", "{'Node':'rds','CheckID':'ping'}");
         assertEquals(2, passing("db") + passing("replica"));

@@ -3,8 +3,8 @@ package dev.rollcall.agent.discovery.access;
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.check.CheckView;
+import dev.rollcall.registry.local.LocalInstances;
 import dev.rollcall.registry.local.LocalService;
-import dev.rollcall.registry.local.LocalServices;
 import io.vertx.core.Future;
 import java.util.List;
 
@@ -13,10 +13,10 @@ public final class LocalViews {
     private LocalViews() {}
 
     /** Returns those that the request may read. The checks of those that it may not write lack targets, notes and outputs. */
-    public static Future<List<LocalService>> of(ApiRequest request, LocalServices services, Gate gate) {
+    public static Future<List<LocalService>> of(ApiRequest request, LocalInstances instances, Gate gate) {
         // The caller first: that can show that authentication is enabled, which changes the records.
         return gate.owned(request, List.of())
-                .compose(identified -> services.list())
+                .compose(identified -> instances.list())
                 .compose(all -> ReadScope.of(request).filter(all, LocalViews::name))
                 .compose(readable -> gate.owned(
                                 request, readable.stream().map(LocalViews::name).toList())

@@ -15,7 +15,7 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.AllServices;
 import dev.rollcall.registry.table.InstancePages;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
@@ -90,7 +90,7 @@ public final class Catalog {
     record Indexing(Limits limits, Supplier<@Nullable String> memoryCheck, Supplier<InstanceIndex> factory) {}
 
     private final Vertx vertx;
-    private final EndpointTable table;
+    private final AllServices table;
     private final SnapshotIndex<Selection> selections = new SnapshotIndex<>(Selection::of);
     private final SnapshotIndex<Selection> savedSelections =
             new SnapshotIndex<>(snapshot -> new Selection(snapshot.services(), snapshot.version(), true, false));
@@ -122,13 +122,13 @@ public final class Catalog {
      * @param maxInstances limit of the index, in units of {@link #INSTANCE_BYTES}; above it there is no index
      * @param voter answers while the table holds single services
      */
-    public Catalog(Vertx vertx, EndpointTable table, boolean enabled, long maxInstances, VoterClient voter) {
+    public Catalog(Vertx vertx, AllServices table, boolean enabled, long maxInstances, VoterClient voter) {
         this(vertx, table, enabled, indexing(maxInstances, MemoryCheck::obstacle), voter, null);
     }
 
     Catalog(
             Vertx vertx,
-            EndpointTable table,
+            AllServices table,
             boolean enabled,
             Indexing indexing,
             VoterClient voter,
@@ -147,7 +147,9 @@ public final class Catalog {
         this.memoryCheck = indexing.memoryCheck();
         this.starter = new IndexStarter(indexing.factory(), limits.retryMs());
         Set<String> cached = ofSites.keySet();
-        table.sites().onChange(() -> cached.retainAll(table.directory().links().keySet()));
+        table.sites()
+                .onChange(
+                        () -> cached.retainAll(table.sites().directory().links().keySet()));
     }
 
     private static Indexing indexing(long maxInstances, Supplier<@Nullable String> memoryCheck) {
@@ -159,15 +161,15 @@ public final class Catalog {
      * with {@link NotLoadedException}.
      */
     public Future<Selection> all() {
-        if (!table.ready().succeeded()) {
+        if (!table.status().ready().succeeded()) {
             return Future.failedFuture(new NotLoadedException());
         }
         TableSnapshot snapshot = table.snapshot();
         if (snapshot.holdsAll() || table.hasAllFromDisk()) {
             return Future.succeededFuture(selections.of(snapshot));
         }
-        String outage = table.storeFailure();
-        if (outage == null && table.freshness().isAtBest(Freshness.OLD)) {
+        String outage = table.status().storeFailure();
+        if (outage == null && table.status().freshness().isAtBest(Freshness.OLD)) {
             outage = "no quorum responds";
         }
         return outage != null
@@ -184,7 +186,7 @@ public final class Catalog {
     /** Whether the table serves saved lists, which have some services but may lack others. */
     public boolean hasOnlySaved() {
         return !isLocal()
-                && table.freshness() == Freshness.SAVED
+                && table.status().freshness() == Freshness.SAVED
                 && !held().services().isEmpty();
     }
 
@@ -201,17 +203,19 @@ public final class Catalog {
 
     /** Returns the catalog of a linked site, which has no index and asks no voter; this one for any other name. */
     public Future<Catalog> site(String name) {
-        if (name.equals(SiteDirectory.ALL) && !table.directory().links().isEmpty()) {
+        if (name.equals(SiteDirectory.ALL) && !table.sites().directory().links().isEmpty()) {
             return Future.failedFuture(
                     new InvalidServiceException("a list of all services is of one site: name the site, or a service"));
         }
-        if (!table.directory().links().containsKey(name)) {
+        if (!table.sites().directory().links().containsKey(name)) {
             return Future.succeededFuture(this);
         }
-        return table.sites().table(name).map(copies -> ofSites.compute(name, (same, known) -> ofCopies(copies, known)));
+        return table.sites()
+                .copies(name)
+                .map(copies -> ofSites.compute(name, (same, known) -> ofCopies(copies, known)));
     }
 
-    private Catalog ofCopies(EndpointTable copies, @Nullable Catalog known) {
+    private Catalog ofCopies(AllServices copies, @Nullable Catalog known) {
         Indexing none = indexing(limits.maxInstances(), () -> "no index");
         return known != null && known.table == copies ? known : new Catalog(vertx, copies, enabled, none, voter, this);
     }
@@ -223,7 +227,7 @@ public final class Catalog {
 
     /** Whether the table has all services, or is not loaded yet. */
     public boolean isLocal() {
-        return !table.ready().succeeded() || table.snapshot().holdsAll() || table.hasAllFromDisk();
+        return !table.status().ready().succeeded() || table.snapshot().holdsAll() || table.hasAllFromDisk();
     }
 
     /** Runs a query over all services, or lets a voter answer it if this agent does not hold them. */
@@ -233,7 +237,7 @@ public final class Catalog {
 
     /** @param onForwarded receives a task that withdraws the request from the voter, and runs the query instead */
     public void orVoter(ApiRequest request, Consumer<Runnable> onForwarded, Runnable query) {
-        Throwable error = table.storeError();
+        Throwable error = table.status().storeError();
         if (isLocal() || parent != null || (error != null && StoreErrors.isDenied(error))) {
             query.run();
             return;
@@ -245,8 +249,7 @@ public final class Catalog {
         scope.coversAll()
                 .map(all -> {
                     if (all) {
-                        forwarding.handle(
-                                request, table.freshness() != Freshness.CURRENT, onRevoked.andThen(onForwarded), query);
+                        forwarding.handle(request, table.status().isOutdated(), onRevoked.andThen(onForwarded), query);
                     } else {
                         query.run();
                     }
@@ -265,8 +268,10 @@ public final class Catalog {
      * While the store is away, these are the services that the table holds, so that a gateway can start.
      */
     public Future<Void> forEach(Consumer<List<ServiceView>> receiver) {
-        boolean onlyHeld =
-                parent == null && !isLocal() && table.freshness() != Freshness.CURRENT && table.heldServices() > 0;
+        boolean onlyHeld = parent == null
+                && !isLocal()
+                && table.status().isOutdated()
+                && table.status().heldServices() > 0;
         Future<Selection> known = onlyHeld ? Future.succeededFuture(held()) : all();
         return known.compose(all -> all.paged()
                 ? scanWithFailovers(receiver)
@@ -279,7 +284,7 @@ public final class Catalog {
 
     /** A service without local instances is on no page, so the pages of the sites to which it can fail over follow. */
     private Future<Void> scanWithFailovers(Consumer<List<ServiceView>> receiver) {
-        SiteDirectory sites = table.directory();
+        SiteDirectory sites = table.sites().directory();
         InstancePages pages = table.pages(stored -> true);
         Future<Void> read = scans.forEach(pages, receiver);
         for (String site : sites.links().keySet()) {
@@ -299,7 +304,7 @@ public final class Catalog {
 
     /** Finds the first matches among all instances. */
     public Future<List<Instance>> search(InstanceSearch search) {
-        if (!table.ready().succeeded()) {
+        if (!table.status().ready().succeeded()) {
             return Future.failedFuture(new NotLoadedException());
         }
         TableSnapshot snapshot = table.snapshot();
@@ -317,7 +322,7 @@ public final class Catalog {
                         .map(found -> found.stream().map(alone).toList());
     }
 
-    /** See {@link EndpointTable#subscribeAll}. */
+    /** See {@link AllServices#subscribeAll}. */
     public Subscription subscribe(Runnable listener) {
         return table.subscribeAll(listener);
     }

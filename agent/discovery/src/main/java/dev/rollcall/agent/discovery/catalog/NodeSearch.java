@@ -10,8 +10,7 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
-import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.table.AllServices;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
@@ -33,7 +32,7 @@ final class NodeSearch implements DnsCatalog {
     private static final int MAX_KEPT = 256;
     private static final int MAX_RUNNING = 8;
 
-    private final EndpointTable table;
+    private final AllServices table;
     private final DnsCatalog local;
     private final Catalog catalog;
     private final NodeList nodes;
@@ -46,7 +45,7 @@ final class NodeSearch implements DnsCatalog {
 
     private record Answer(Future<List<Instance>> node, long askedNanos) {}
 
-    NodeSearch(EndpointTable table, Catalog catalog, NodeList nodes, VoterClient voter, EventLoop loop) {
+    NodeSearch(AllServices table, Catalog catalog, NodeList nodes, VoterClient voter, EventLoop loop) {
         this.table = table;
         this.local = DnsCatalog.of(table);
         this.catalog = catalog;
@@ -57,7 +56,7 @@ final class NodeSearch implements DnsCatalog {
 
     @Override
     public Future<List<Instance>> at(String address) {
-        if (catalog.isLocal() || table.freshness() != Freshness.CURRENT) {
+        if (catalog.isLocal() || table.status().isOutdated()) {
             return local.at(address);
         }
         return catalog.search(new InstanceSearch(InstanceSearch.By.ADDRESS, address))

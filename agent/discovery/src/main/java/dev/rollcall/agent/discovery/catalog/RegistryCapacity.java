@@ -9,7 +9,8 @@ import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.AllServices;
+import dev.rollcall.registry.table.TableStatus;
 import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.TxnRequest;
@@ -34,19 +35,19 @@ public final class RegistryCapacity {
 
     private final String voter;
     private final BooleanSupplier holdsStore;
-    private final Supplier<EndpointTable> table;
+    private final Supplier<AllServices> table;
     private final LongAdder refused = new LongAdder();
     private volatile boolean warned;
 
     /** @param voter name of this agent */
-    public RegistryCapacity(String voter, BooleanSupplier holdsStore, Supplier<EndpointTable> table) {
+    public RegistryCapacity(String voter, BooleanSupplier holdsStore, Supplier<AllServices> table) {
         this.voter = voter;
         this.holdsStore = holdsStore;
         this.table = table;
     }
 
     /** Returns how many instances of the present average size fit. A sixteenth of the table is left for records that grow. */
-    public static long of(EndpointTable table) {
+    public static long of(TableStatus table) {
         long instances = table.ordinaryInstances();
         long usable = table.maxBytes() - table.maxBytes() / 16;
         long bytes = table.ordinaryBytes();
@@ -69,12 +70,13 @@ public final class RegistryCapacity {
     }
 
     private boolean isFull() {
-        return holdsStore.getAsBoolean() && table.get().ordinaryInstances() >= of(table.get());
+        return holdsStore.getAsBoolean()
+                && table.get().status().ordinaryInstances() >= of(table.get().status());
     }
 
     private Future<byte[]> refuse() {
-        String text = "rollcall: the registry is full: the memory of the voter " + voter + " holds " + of(table.get())
-                + " instances; give the voters more memory, or deregister instances";
+        String text = "rollcall: the registry is full: the memory of the voter " + voter + " holds "
+                + of(table.get().status()) + " instances; give the voters more memory, or deregister instances";
         refused.increment();
         if (!warned) {
             warned = true;
@@ -113,7 +115,7 @@ public final class RegistryCapacity {
             return true;
         }
         return name.length == 2
-                && (table.get().makesRoomFor(name[0])
+                && (table.get().status().makesRoomFor(name[0])
                         || table.get().snapshot().service(name[0]).instances().stream()
                                 .anyMatch(instance -> instance.id().equals(name[1])));
     }

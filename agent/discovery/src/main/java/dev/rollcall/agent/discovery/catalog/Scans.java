@@ -2,7 +2,7 @@ package dev.rollcall.agent.discovery.catalog;
 
 import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.ReadScope;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.AllServices;
 import dev.rollcall.registry.table.InstancePages;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Context;
@@ -28,7 +28,7 @@ public final class Scans {
     private static final long MAX_WAIT_MS = 30_000;
 
     private final Vertx vertx;
-    private final EndpointTable table;
+    private final AllServices table;
     private final long maxBytes;
     /** Has the limit that the scans of all sites share. */
     private final Scans turns;
@@ -39,7 +39,7 @@ public final class Scans {
     private record Waiting(Context caller, BooleanSupplier abandoned, Promise<Void> turn) {}
 
     /** @param maxBytes limit of the pages of all scans, and of the result of one */
-    Scans(Vertx vertx, EndpointTable table, long maxBytes, @Nullable Scans ofThisSite) {
+    Scans(Vertx vertx, AllServices table, long maxBytes, @Nullable Scans ofThisSite) {
         this.turns = ofThisSite == null ? this : ofThisSite;
         this.table = table;
         this.maxBytes = maxBytes;
@@ -71,7 +71,7 @@ public final class Scans {
     /**
      * Passes all pages to a receiver, which has to {@link #requireRoom} for what it keeps.
      *
-     * @param candidates see {@link EndpointTable#pages}
+     * @param candidates see {@link AllServices#pages}
      */
     Future<Void> forEach(Predicate<String> candidates, Consumer<List<ServiceView>> receiver) {
         return forEach(table.pages(candidates), receiver);

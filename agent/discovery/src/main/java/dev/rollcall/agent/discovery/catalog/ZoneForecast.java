@@ -8,9 +8,9 @@ import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.table.Sites;
+import dev.rollcall.registry.table.TableStatus;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -40,7 +40,8 @@ public record ZoneForecast(List<String> zones, int examined, List<ZoneLoss.Effec
 
     /** Collects the lists for one request, one after the other. */
     public static final class Query {
-        private final EndpointTable table;
+        private final TableStatus table;
+        private final Sites linked;
         private final Catalog catalog;
         private final ApiRequest request;
         private final SiteDirectory sites;
@@ -51,16 +52,17 @@ public record ZoneForecast(List<String> zones, int examined, List<ZoneLoss.Effec
         /** Memory of the instances that were read from the store. */
         private long scannedBytes;
 
-        public Query(EndpointTable table, Catalog catalog, ApiRequest request, List<String> lostZones) {
+        public Query(TableStatus table, Sites linked, Catalog catalog, ApiRequest request, List<String> lostZones) {
             this.table = table;
+            this.linked = linked;
             this.catalog = catalog;
             this.request = request;
-            this.sites = table.directory();
+            this.sites = linked.directory();
             lost.addAll(lostZones);
         }
 
         public Future<ZoneForecast> run(AgentList.Listing agents) {
-            gapIf(table.freshness() != Freshness.CURRENT, "the agent reaches no quorum, so its lists may be outdated");
+            gapIf(table.isOutdated(), "the agent reaches no quorum, so its lists may be outdated");
             gapIf(agents.incomplete(), "the agent cannot list all agents, whose instances end with them");
             Future<Void> read = ReadScope.of(request).coversAll().compose(all -> {
                 gapIf(!all, "the user may not read all services");
@@ -155,7 +157,7 @@ public record ZoneForecast(List<String> zones, int examined, List<ZoneLoss.Effec
             copiesBySite.forEach((site, services) -> {
                 ServiceView copies = services.get(service.name());
                 if (copies != null) {
-                    bySite.put(site, table.sites().lagMs(site) > 0 ? behindLostLink(copies) : copies);
+                    bySite.put(site, linked.lagMs(site) > 0 ? behindLostLink(copies) : copies);
                 }
             });
             return bySite;

@@ -2,9 +2,9 @@ package dev.rollcall.agent.discovery.registration;
 
 import dev.rollcall.agent.discovery.access.LocalViews;
 import dev.rollcall.agent.discovery.access.Permit;
+import dev.rollcall.registry.local.LocalChecks;
 import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.LocalService;
-import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.NodeState;
@@ -16,17 +16,20 @@ import java.util.stream.Collectors;
 
 /** The part of {@link Registrar} that changes single checks of this agent's instances and of its node. Thread-safe. */
 public final class CheckRegistrar {
-    private final LocalServices services;
+    private final LocalChecks checks;
+    private final LocalNode node;
     private final InstanceFinder finder;
     private final TableSync table;
     private final Function<String, Future<List<LocalService>>> byCheck;
 
-    CheckRegistrar(LocalServices services, InstanceFinder finder, TableSync table) {
-        this.services = services;
+    CheckRegistrar(Registrar.Local local, InstanceFinder finder, TableSync table) {
+        this.checks = local.checks();
+        this.node = local.node();
         this.finder = finder;
         this.table = table;
-        this.byCheck = services.index(
-                service -> service.checks().stream().map(CheckDefinition::id).collect(Collectors.toSet()));
+        this.byCheck = local.instances()
+                .index(service ->
+                        service.checks().stream().map(CheckDefinition::id).collect(Collectors.toSet()));
     }
 
     /** Adds or replaces a check of the instance with a registered id, or of the node if that is empty. */
@@ -34,38 +37,36 @@ public final class CheckRegistrar {
         CallerHost caller = CallerHost.of(permit);
         caller.requireMayRun(List.of(check));
         return instance.isEmpty()
-                ? changeNode(permit, node -> node.addCheck(check))
+                ? changeNode(permit, own -> own.addCheck(check))
                 : table.change(finder.local(permit, null, instance), one -> {
                     caller.requireFits(check, one.address());
-                    return services.as(permit.user()).addCheck(one.service(), one.id(), check);
+                    return checks.addCheck(one.service(), one.id(), check, permit.user());
                 });
     }
 
     /** Removes the caller's checks with this id. */
     public Future<Void> remove(Permit permit, String id) {
         Function<Instance, Future<Void>> ofInstance =
-                one -> services.as(permit.user()).removeCheck(one.service(), one.id(), id);
-        return withCheck(permit, id, node -> node.removeCheck(id), ofInstance);
+                one -> checks.removeCheck(one.service(), one.id(), id, permit.user());
+        return withCheck(permit, id, own -> own.removeCheck(id), ofInstance);
     }
 
     /** Sets the status of the caller's TTL checks with this id. */
     public Future<Void> report(Permit permit, String id, Status status, String output) {
-        Function<Instance, Future<Void>> ofInstance =
-                one -> services.report(one.service(), one.id(), id, status, output);
-        return withCheck(permit, id, node -> node.report(id, status, output), ofInstance);
+        Function<Instance, Future<Void>> ofInstance = one -> checks.report(one.service(), one.id(), id, status, output);
+        return withCheck(permit, id, own -> own.report(id, status, output), ofInstance);
     }
 
     /** Sets the status of a TTL check of one instance. */
     public Future<Instance> report(
             Permit permit, String service, String instance, String id, Status status, String output) {
         Future<Instance> target = finder.local(permit, service, instance);
-        return table.change(target, one -> services.report(one.service(), one.id(), id, status, output));
+        return table.change(target, one -> checks.report(one.service(), one.id(), id, status, output));
     }
 
     /** A check of the node can take each service of this agent out of traffic, like its maintenance mode. */
     private Future<Void> changeNode(Permit permit, Function<LocalNode, Future<Void>> change) {
         return permit.requireAgent().compose(owner -> {
-            LocalNode node = services.node();
             NodeState before = node.state();
             return change.apply(node)
                     .compose(done -> node.state().equals(before) ? Future.succeededFuture() : table.awaitAll());
@@ -78,8 +79,7 @@ public final class CheckRegistrar {
             String id,
             Function<LocalNode, Future<Void>> ofNode,
             Function<Instance, Future<Void>> change) {
-        if (services.node().state().checks().stream()
-                .noneMatch(check -> check.id().equals(id) && !check.isMaintenance())) {
+        if (node.state().checks().stream().noneMatch(check -> check.id().equals(id) && !check.isMaintenance())) {
             return withCheck(permit, id, change);
         }
         return byCheck.apply(id)

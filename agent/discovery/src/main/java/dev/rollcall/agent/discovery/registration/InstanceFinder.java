@@ -4,7 +4,7 @@ import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.discovery.access.LocalViews;
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.local.LocalInstances;
 import dev.rollcall.registry.local.LocalService;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.table.Lookup;
@@ -26,10 +26,10 @@ final class InstanceFinder {
     /** By label, and by the label of the registered id. A saved service can have a label from another name of the agent. */
     private final Function<String, Future<List<LocalService>>> byId;
 
-    InstanceFinder(Registry registry) {
-        this.table = registry.table();
-        this.byId = registry.services()
-                .index(service -> Set.copyOf(List.of(String.valueOf(service.id()), Labels.of(service.registeredId()))));
+    InstanceFinder(LocalInstances instances, Lookup table) {
+        this.table = table;
+        this.byId = instances.index(
+                service -> Set.copyOf(List.of(String.valueOf(service.id()), Labels.of(service.registeredId()))));
     }
 
     /** Returns the local instances of all services that have this id. Checks no permission. */

@@ -5,12 +5,14 @@ import dev.rollcall.agent.discovery.access.LocalViews;
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.agent.discovery.definition.ServiceSource;
 import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.heartbeat.HeartbeatInstances;
 import dev.rollcall.registry.local.InstanceRequests;
+import dev.rollcall.registry.local.LocalChecks;
+import dev.rollcall.registry.local.LocalInstances;
+import dev.rollcall.registry.local.LocalModes;
 import dev.rollcall.registry.local.LocalNode;
+import dev.rollcall.registry.local.LocalRegistrar;
 import dev.rollcall.registry.local.LocalService;
-import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.NodeSettings;
 import dev.rollcall.registry.local.OverrideChange;
 import dev.rollcall.registry.local.Reconfiguration;
@@ -24,6 +26,8 @@ import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.StatusWeights;
 import dev.rollcall.registry.model.WarmUp;
+import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.ReadBarrier;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import java.time.Duration;
@@ -49,7 +53,7 @@ public final class Registrar {
 
     private static final Duration MAX_OVERRIDE = Duration.ofDays(3_650);
 
-    private final LocalServices services;
+    private final Local local;
     private final InstanceRequests requests;
     private final HeartbeatInstances heartbeats;
     private final TableSync table;
@@ -73,21 +77,36 @@ public final class Registrar {
         LASTING
     }
 
+    /** The parts of the registry that hold the instances of this agent. */
+    public record Local(
+            LocalInstances instances,
+            LocalRegistrar registrar,
+            LocalChecks checks,
+            LocalModes modes,
+            LocalNode node,
+            SiteGuard site) {}
+
     /** Creates the registrar of the agent with this name and zone. */
     public Registrar(
-            Registry registry, InstanceRequests requests, HeartbeatInstances heartbeats, String agent, String zone) {
-        this.services = registry.services();
+            Local local,
+            Lookup lookup,
+            ReadBarrier barrier,
+            InstanceRequests requests,
+            HeartbeatInstances heartbeats,
+            String agent,
+            String zone) {
+        this.local = local;
         this.requests = requests;
         this.heartbeats = heartbeats;
-        this.table = new TableSync(services, registry.table());
-        this.finder = new InstanceFinder(registry);
-        this.checks = new CheckRegistrar(services, finder, table);
+        this.table = new TableSync(local.instances(), lookup, barrier);
+        this.finder = new InstanceFinder(local.instances(), lookup);
+        this.checks = new CheckRegistrar(local, finder, table);
         this.agent = agent;
         this.zone = zone;
     }
 
     SiteGuard site() {
-        return services.site();
+        return local.site();
     }
 
     HeartbeatInstances heartbeatInstances() {
@@ -98,9 +117,9 @@ public final class Registrar {
         return finder;
     }
 
-    /** See {@link LocalServices#saveProblem}. */
+    /** See {@link LocalRegistrar#saveProblem}. */
     public Optional<String> saveProblem() {
-        return services.saveProblem();
+        return local.registrar().saveProblem();
     }
 
     public HeartbeatRegistrar heartbeats() {
@@ -120,7 +139,7 @@ public final class Registrar {
     /**
      * Registers an instance of this agent, or changes it in place. See {@link CallerHost} for one without an address.
      *
-     * @param keepChecks see {@link LocalServices#register} and {@link #merged}
+     * @param keepChecks see {@link LocalRegistrar#register} and {@link #merged}
      * @return empty if another request has deregistered the instance meanwhile
      */
     public Future<Optional<Instance>> register(
@@ -142,9 +161,9 @@ public final class Registrar {
     /** Keeps what a client cannot write back if it knows only weights by status: a finer weight, the TTL, the warm-up, named ports, and the default check. */
     private static ServiceDefinition merged(ServiceDefinition given, List<LocalService> sameId) {
         ServiceDefinition.Builder merged = given.toBuilder();
-        for (LocalService local : sameId) {
-            Instance earlier = local.instance();
-            if (LocalViews.sharesIds(local) && earlier.service().equals(given.name())) {
+        for (LocalService same : sameId) {
+            Instance earlier = same.instance();
+            if (LocalViews.sharesIds(same) && earlier.service().equals(given.name())) {
                 merged.ttl(Duration.ofSeconds(earlier.ttlSeconds()));
                 if (!given.attributes().warmUp().isSet()) {
                     merged.warmUp(WarmUp.of(earlier).time());
@@ -203,10 +222,10 @@ public final class Registrar {
         String name = definition.name();
         String label = Objects.requireNonNull(definition.id());
         boolean isNew = replaced.stream().map(LocalViews::name).noneMatch(name::equals);
-        return services.as(permit.user())
-                .register(definition, keepChecks)
+        return local.registrar()
+                .register(definition, keepChecks, permit.user())
                 .compose(saved -> table.awaitAccepted(name, label)
-                        .compose(accepted -> services.find(name, label))
+                        .compose(accepted -> local.instances().find(name, label))
                         .map(found -> found.map(written -> requireOwned(written, definition)))
                         .recover(refusal -> isNew
                                 ? remove(permit, name, label).transform(undone -> Future.failedFuture(refusal))
@@ -249,9 +268,10 @@ public final class Registrar {
 
     /** Replaces the settings of the node and the configured services, or fails and keeps both. */
     public Future<Reconfiguration> reconfigure(NodeSettings before, ServiceSource.Configured next) {
-        LocalNode node = services.node();
+        LocalNode node = local.node();
         return node.configure(next.node())
-                .compose(accepted -> services.reconfigure(next.services())
+                .compose(accepted -> local.registrar()
+                        .reconfigure(next.services())
                         .recover(cause -> node.configure(before).transform(undone -> Future.failedFuture(cause))))
                 .map(done -> {
                     List<String> changed = new ArrayList<>(done.changed());
@@ -262,9 +282,10 @@ public final class Registrar {
                 });
     }
 
-    /** Adds a connection of the process of an instance of this agent, see {@link LocalServices#connect}. */
+    /** Adds a connection of the process of an instance of this agent, see {@link LocalChecks#connect}. */
     public Future<Runnable> connect(Permit permit, String service, String id, Runnable disconnect) {
-        return finder.local(permit, service, id).compose(one -> services.connect(one.service(), one.id(), disconnect));
+        return finder.local(permit, service, id)
+                .compose(one -> local.checks().connect(one.service(), one.id(), disconnect));
     }
 
     /** Deregisters an instance of this agent and returns it. If the service is null, the id alone names the instance. */
@@ -273,8 +294,8 @@ public final class Registrar {
     }
 
     private Future<Void> remove(Permit permit, String service, String label) {
-        return services.as(permit.user())
-                .deregister(service, label)
+        return local.registrar()
+                .deregister(service, label, permit.user())
                 .timeout(STORE_WAIT_MS, TimeUnit.MILLISECONDS)
                 .recover(failure ->
                         failure instanceof TimeoutException ? Future.succeededFuture() : Future.failedFuture(failure));
@@ -287,16 +308,20 @@ public final class Registrar {
      * @param wait whether to wait for the drain delay
      */
     public Future<List<LocalService>> drain(Permit permit, @Nullable String service, Drain drain, boolean wait) {
-        LocalServices requested = services.as(permit.user());
+
         Function<@Nullable String, Future<Void>> change = name -> switch (drain) {
-            case NONE -> requested.undrain(name);
-            case UNTIL_RESTART -> requested.drainUntilRestart(name, wait);
-            case LASTING -> wait ? requested.drainAndWait(name) : requested.drain(name);
+            case NONE -> local.modes().undrain(name, permit.user());
+            case UNTIL_RESTART -> local.modes().drainUntilRestart(name, wait, permit.user());
+            case LASTING ->
+                wait
+                        ? local.modes().drainAndWait(name, permit.user())
+                        : local.modes().drain(name, permit.user());
         };
         Future<Void> changed = service == null
-                ? services.list().compose(all -> drainAll(permit, all, change))
+                ? local.instances().list().compose(all -> drainAll(permit, all, change))
                 : permit.require(List.of(service)).compose(owner -> change.apply(service));
-        return changed.compose(done -> services.list()).compose(all -> permit.requireAny(all, LocalViews::name));
+        return changed.compose(done -> local.instances().list())
+                .compose(all -> permit.requireAny(all, LocalViews::name));
     }
 
     private static Future<Void> drainAll(
@@ -314,23 +339,24 @@ public final class Registrar {
     public Future<Instance> setMaintenance(Permit permit, String id, boolean enable, String reason) {
         return table.change(
                 finder.local(permit, null, id),
-                one -> services.as(permit.user()).setMaintenance(one.service(), one.id(), enable, reason));
+                one -> local.modes().setMaintenance(one.service(), one.id(), enable, reason, permit.user()));
     }
 
     /** Starts or ends the maintenance mode of this agent, which applies to all its services. */
     public Future<Void> setAgentMaintenance(Permit permit, boolean enable, String reason) {
         return permit.ownsAgent()
                 .compose(owner -> owner
-                        ? services.as(permit.user()).setAgentMaintenance(enable, reason)
+                        ? local.modes().setAgentMaintenance(enable, reason, permit.user())
                         : maintainEach(permit, enable, reason))
                 .compose(ignored -> table.awaitAll());
     }
 
     /** The mode of the agent would also apply to services that other teams register later. */
     private Future<Void> maintainEach(Permit permit, boolean enable, String reason) {
-        LocalServices requested = services.as(permit.user());
-        return services.isAgentInMaintenance()
-                .compose(agentMode -> services.list().compose(all -> {
+
+        return local.modes()
+                .isAgentInMaintenance()
+                .compose(agentMode -> local.instances().list().compose(all -> {
                     if (all.isEmpty() || (agentMode && !enable)) {
                         throw permit.notOwnerOfAgent();
                     }
@@ -338,7 +364,8 @@ public final class Registrar {
                     return permit.requireAffected(names)
                             .compose(owner -> Future.join(all.stream()
                                     .map(LocalService::instance)
-                                    .map(one -> requested.setTeamMaintenance(one.service(), one.id(), enable, reason))
+                                    .map(one -> local.modes()
+                                            .setTeamMaintenance(one.service(), one.id(), enable, reason, permit.user()))
                                     .toList()))
                             .mapEmpty();
                 }));
@@ -351,7 +378,7 @@ public final class Registrar {
             throw new InvalidServiceException(
                     "the end " + until + " has to be in the next ten years; the time of this agent is " + now);
         }
-        String shown = part == Part.DRAIN && reason.isBlank() ? LocalServices.DEFAULT_MAINTENANCE : reason;
+        String shown = part == Part.DRAIN && reason.isBlank() ? LocalModes.DEFAULT_MAINTENANCE : reason;
         return new InstanceOverride.Origin(shown, permit.userOrAgent(), agent, now, until);
     }
 
@@ -360,7 +387,8 @@ public final class Registrar {
         String service = Labels.of(name);
         StoreWriter writer = permit.writer(service);
         return finder.label(permit, service, id)
-                .compose(label -> services.find(service, label)
+                .compose(label -> local.instances()
+                        .find(service, label)
                         .compose(own -> own.isPresent()
                                 ? Future.succeededFuture(Optional.<Instance>empty())
                                 : heartbeats.override(service, label, change, writer))
@@ -380,7 +408,8 @@ public final class Registrar {
     public Future<JsonArray> readChecks(Permit permit, String name, String id) {
         String service = Labels.of(name);
         return finder.label(permit, service, id)
-                .compose(label -> services.find(service, label)
+                .compose(label -> local.instances()
+                        .find(service, label)
                         .compose(
                                 own -> own.isPresent() ? Future.succeededFuture(false) : heartbeats.has(service, label))
                         .compose(withoutAgent -> withoutAgent

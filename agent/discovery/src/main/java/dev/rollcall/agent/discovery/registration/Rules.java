@@ -17,8 +17,8 @@ import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.ReadBarrier;
 import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import io.vertx.core.json.Json;
@@ -30,7 +30,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Sets and ends the {@link ServiceRules}. Each change replaces one rule, keeps the others, and completes when lookups at this agent show it. Thread-safe. */
-public record Rules(EndpointTable table) {
+public record Rules(Lookup table, ReadBarrier barrier) {
     /** Stands for the default rule in place of a service. */
     public static final String DEFAULT = "";
 
@@ -119,8 +119,8 @@ public record Rules(EndpointTable table) {
                     : write(permit, service, new Compare(key, revision), put);
         };
         return RETRY.run(() -> run(permit, service, List.of(), new Get(key)).compose(replace))
-                .compose(revision ->
-                        table.awaitRevision(service, revision, TABLE_TIMEOUT_MS).transform(reached -> read(service)));
+                .compose(revision -> barrier.awaitRevision(service, revision, TABLE_TIMEOUT_MS)
+                        .transform(reached -> read(service)));
     }
 
     /** Writes empty rules first, because a deletion cannot tell the history its user. A full store gets only the deletion. */

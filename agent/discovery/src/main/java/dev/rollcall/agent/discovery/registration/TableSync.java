@@ -1,23 +1,21 @@
 package dev.rollcall.agent.discovery.registration;
 
+import dev.rollcall.registry.local.LocalInstances;
 import dev.rollcall.registry.local.LocalService;
-import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.RegistrationRefusedException;
 import dev.rollcall.registry.local.UnknownServiceException;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.Subscription;
+import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.table.ReadBarrier;
 import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
  * Waits until this agent's table shows a change of its own services, because clients expect to read what they
  * have written.
  */
-record TableSync(LocalServices services, EndpointTable table) {
+record TableSync(LocalInstances instances, Lookup table, ReadBarrier barrier) {
     /** The change itself does not depend on the store, which may be slow. */
     private static final long MAX_WAIT_MS = 2_000;
 
@@ -38,7 +36,8 @@ record TableSync(LocalServices services, EndpointTable table) {
 
     /** Like {@link #await}, for all local instances. */
     Future<Void> awaitAll() {
-        return services.list()
+        return instances
+                .list()
                 .compose(all -> Future.join(all.stream()
                         .map(LocalService::instance)
                         .map(service -> await(service.service(), service.id()))
@@ -51,8 +50,9 @@ record TableSync(LocalServices services, EndpointTable table) {
         if (table.freshness() != Freshness.CURRENT) {
             return Future.succeededFuture();
         }
-        return services.awaitWritten(service, id, MAX_WAIT_MS)
-                .compose(revision -> table.awaitRevision(service, revision, MAX_WAIT_MS))
+        return instances
+                .awaitWritten(service, id, MAX_WAIT_MS)
+                .compose(revision -> barrier.awaitRevision(service, revision, MAX_WAIT_MS))
                 .recover(cause -> cause instanceof UnknownServiceException
                         ? awaitGone(service, id)
                         : cause instanceof RegistrationRefusedException
@@ -62,18 +62,6 @@ record TableSync(LocalServices services, EndpointTable table) {
 
     /** The end of a lease has no revision that this agent knows. */
     private Future<Void> awaitGone(String service, String id) {
-        if (!table.holds(service)) {
-            return Future.succeededFuture();
-        }
-        Promise<Void> gone = Promise.promise();
-        Subscription subscription = table.observe(service, (view, reset) -> {
-            if (view.instances().stream().noneMatch(instance -> instance.id().equals(id))) {
-                gone.tryComplete();
-            }
-        });
-        return gone.future()
-                .timeout(MAX_WAIT_MS, TimeUnit.MILLISECONDS)
-                .otherwiseEmpty()
-                .onComplete(ended -> subscription.close());
+        return barrier.awaitAbsence(service, id, MAX_WAIT_MS).otherwiseEmpty();
     }
 }

@@ -51,7 +51,8 @@ public final class CatalogBenchmark {
         for (int i = 0; i < count; i++) {
             instances.add(instance(i, count / PER_SERVICE));
         }
-        TableSnapshot snapshot = new InstanceStore(vertx, instances).table().snapshot();
+        TableSnapshot snapshot =
+                new InstanceStore(vertx, instances).table().all().snapshot();
         instances.clear();
         long heap = heapBytes();
         long resident = residentKib();

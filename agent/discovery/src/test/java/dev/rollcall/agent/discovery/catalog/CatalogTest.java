@@ -44,7 +44,7 @@ class CatalogTest {
 
     private Catalog catalog(Supplier<InstanceIndex> factory, Catalog.Limits limits) {
         Catalog created = new Catalog(
-                vertx, store.table(), true, new Catalog.Indexing(limits, () -> null, factory), noVoter(), null);
+                vertx, store.table().all(), true, new Catalog.Indexing(limits, () -> null, factory), noVoter(), null);
         catalog = created;
         return created;
     }
@@ -86,7 +86,7 @@ class CatalogTest {
         assertEquals(2, created.status().instances());
         assertEquals(61, created.indexedQueries());
         assertEquals(
-                store.table().snapshot().index(),
+                store.table().all().snapshot().index(),
                 Await.value(created.query("zone == us")).index());
     }
 
@@ -152,7 +152,7 @@ class CatalogTest {
     void scansAllInstancesWithoutMemoryForIndex() {
         Catalog created = new Catalog(
                 vertx,
-                store.table(),
+                store.table().all(),
                 true,
                 new Catalog.Indexing(DEFAULT_LIMITS, () -> "too little", () -> {
                     throw new AssertionError();
@@ -195,7 +195,7 @@ class CatalogTest {
         CompletableFuture<Void> go = new CompletableFuture<>();
         Catalog created = new Catalog(
                 vertx,
-                store.table(),
+                store.table().all(),
                 true,
                 new Catalog.Indexing(
                         DEFAULT_LIMITS,

@@ -53,10 +53,10 @@ class IndexEqualsFilterTest {
                         store.delete(instance);
                     }
                 }
-                while (!index.update(store.table().snapshot(), 7)) {
+                while (!index.update(store.table().all().snapshot(), 7)) {
                     // In small steps, as with many instances.
                 }
-                Set<Instance> all = store.table().snapshot().services().stream()
+                Set<Instance> all = store.table().all().snapshot().services().stream()
                         .flatMap(view -> view.instances().stream())
                         .collect(Collectors.toSet());
                 assertEquals(all.size(), index.size());

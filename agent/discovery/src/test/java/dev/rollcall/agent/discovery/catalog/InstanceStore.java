@@ -1,6 +1,7 @@
 package dev.rollcall.agent.discovery.catalog;
 
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
@@ -24,9 +25,9 @@ final class InstanceStore implements KeyValue {
     /** Creates and starts an endpoint table with these instances. */
     InstanceStore(Vertx vertx, List<Instance> instances) {
         instances.forEach(instance -> pairs.put(key(instance), pair(instance)));
-        table = new EndpointTable(vertx, this);
+        table = Tables.unprotected(vertx, this);
         table.start();
-        Await.value(table.ready());
+        Await.value(table.status().ready());
     }
 
     EndpointTable table() {
@@ -67,7 +68,7 @@ final class InstanceStore implements KeyValue {
                 context.runOnContext(v -> handler.changes(changed, List.of(new Change(pair, deleted))));
             }
         }
-        Await.value(table.awaitRevision(changed, 60_000));
+        Await.value(table.barrier().awaitRevision(changed, 60_000));
     }
 
     @Override

@@ -14,12 +14,11 @@ import dev.rollcall.agent.discovery.catalog.CatalogStatus;
 import dev.rollcall.agent.discovery.catalog.RegistryCapacity;
 import dev.rollcall.agent.discovery.registration.Registrar;
 import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.local.DrainCancelledException;
 import dev.rollcall.registry.local.Handover;
 import dev.rollcall.registry.local.LocalService;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.TableStatus;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
@@ -35,14 +34,19 @@ import java.util.concurrent.TimeoutException;
  * @param responses without a limit of its own
  */
 record AgentHandlers(
-        Registry registry, Registrar registrar, AgentView agent, Catalog catalog, ListResponses responses, Gate gate) {
+        DiscoveryRoutes.Views views,
+        Registrar registrar,
+        AgentView agent,
+        Catalog catalog,
+        ListResponses responses,
+        Gate gate) {
     static final int MAX_BODY_BYTES = 16 * 1024;
     private static final List<String> DRAIN_FIELDS = List.of("service", "undo", "untilRestart");
     private static final List<String> HANDOVER_FIELDS = List.of("for", "undo");
 
     void show(RoutingContext context) {
         ReadScope scope = ReadScope.of(ApiRequest.of(context));
-        LocalViews.of(ApiRequest.of(context), registry.services(), gate)
+        LocalViews.of(ApiRequest.of(context), views.instances(), gate)
                 .compose(local -> scope.filter(gate.refusals().registrations(), Refusals.Registration::service)
                         .compose(refused -> scope.coversAll().onSuccess(readsAll -> {
                             ListBody<?> body = describe(local, refused);
@@ -54,9 +58,9 @@ record AgentHandlers(
     }
 
     private ListBody<LocalService> describe(List<LocalService> local, List<Refusals.Registration> refused) {
-        EndpointTable table = registry.table();
+        TableStatus table = views.table();
         CatalogStatus index = catalog.status();
-        ProbeProblems.Current checkProblem = registry.services().checkProblems().current();
+        ProbeProblems.Current checkProblem = views.checkProblems().current();
         JsonObject ofCatalog = JsonObject.of("state", index.state().text())
                 .put("instances", index.instances())
                 .put("bytes", index.bytes())
@@ -68,8 +72,8 @@ record AgentHandlers(
         JsonObject head = JsonObject.of("id", agent.id(), "role", agent.role())
                 .put("upstream", agent.upstream().get())
                 .put("checkProblem", checkProblem == null ? null : checkProblem.text())
-                .put("datacenter", registry.services().site().datacenter())
-                .put("siteProblem", registry.services().site().refusal())
+                .put("datacenter", views.site().datacenter())
+                .put("siteProblem", views.site().refusal())
                 .put("catalog", ofCatalog)
                 .put("table", ofTable);
         if (agent.holdsStore().getAsBoolean()) {
@@ -110,7 +114,7 @@ record AgentHandlers(
             throw RequestBody.invalid("send the body {\"for\":\"60s\"}, {\"undo\":true}, or none");
         }
         Duration time = body.duration("for", Handover.DEFAULT_TIME);
-        Handover handover = registry.services().handover();
+        Handover handover = views.handover();
         JsonObject named = JsonObject.of("agent", agent.id());
         Permit.of(ApiRequest.of(context))
                 .requireAgent()

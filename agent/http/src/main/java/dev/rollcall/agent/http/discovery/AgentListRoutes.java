@@ -15,9 +15,8 @@ import dev.rollcall.registry.agents.AgentList.Listing;
 import dev.rollcall.registry.agents.AgentRecord;
 import dev.rollcall.registry.local.Presence;
 import dev.rollcall.registry.model.NodeState;
-import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.table.TableStatus;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -54,7 +53,8 @@ public final class AgentListRoutes {
     private final AgentList agents;
     private final Presence self;
     private final Supplier<Future<JsonArray>> members;
-    private final EndpointTable table;
+    private final Lookup table;
+    private final TableStatus status;
     private final Gate gate;
     private final ListResponses responses = new ListResponses(4 * MAX_LISTS);
     private final Deque<Promise<Void>> waiting = new ArrayDeque<>();
@@ -65,11 +65,17 @@ public final class AgentListRoutes {
      * @param table has the registered names of services, which the records of agents lack
      */
     public AgentListRoutes(
-            AgentList agents, Presence self, Supplier<Future<JsonArray>> members, EndpointTable table, Gate gate) {
+            AgentList agents,
+            Presence self,
+            Supplier<Future<JsonArray>> members,
+            Lookup table,
+            TableStatus status,
+            Gate gate) {
         this.agents = agents;
         this.self = self;
         this.members = members;
         this.table = table;
+        this.status = status;
         this.gate = gate;
     }
 
@@ -99,8 +105,7 @@ public final class AgentListRoutes {
     /** Runs a task with the recorded agents, within the limit of lists. A list that cannot be read is empty and incomplete. */
     <T> Future<T> withAll(RoutingContext context, Function<Listing, Future<T>> task) {
         return VertxEventLoop.completeOn(context.vertx().getOrCreateContext(), turn())
-                .compose(admitted -> agents.read(null, table.freshness() != Freshness.CURRENT)
-                        .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS))
+                .compose(admitted -> agents.read(null, status.isOutdated()).timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS))
                 .otherwise(new Listing(List.of(), true))
                 .compose(task)
                 .andThen(ended -> endTurn());
@@ -128,7 +133,7 @@ public final class AgentListRoutes {
 
     private Future<Listing> read(@Nullable String service) {
         Future<JsonArray> known = members.get().otherwise(new JsonArray());
-        return agents.read(service, table.freshness() != Freshness.CURRENT)
+        return agents.read(service, status.isOutdated())
                 .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
                 .compose(stored -> self.current()
                         .compose(own -> known.map(rows -> new Listing(
@@ -263,7 +268,7 @@ public final class AgentListRoutes {
 
     /** An agent that holds single services would have to load each one. */
     private String registeredName(String label) {
-        Lookup.Found found = table.holdsAll() ? table.inspect(label).result() : null;
+        Lookup.Found found = status.holdsAll() ? table.inspect(label).result() : null;
         return found == null ? label : found.view().registeredName();
     }
 }

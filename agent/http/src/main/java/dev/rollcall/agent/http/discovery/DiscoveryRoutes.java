@@ -25,16 +25,20 @@ import dev.rollcall.agent.discovery.catalog.TextSearch;
 import dev.rollcall.agent.discovery.registration.Registrar;
 import dev.rollcall.agent.http.discovery.EventEncoder.Quality;
 import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.Registry;
+import dev.rollcall.registry.check.ProbeProblems;
 import dev.rollcall.registry.dns.DnsAnswer;
 import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsZone;
+import dev.rollcall.registry.local.Handover;
+import dev.rollcall.registry.local.LocalInstances;
+import dev.rollcall.registry.local.SiteGuard;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.Suspects;
+import dev.rollcall.registry.table.TableStatus;
 import dev.rollcall.registry.table.Targets;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
@@ -93,7 +97,8 @@ public final class DiscoveryRoutes {
 
     private static final String SOURCE = "source";
 
-    private final EndpointTable lookup;
+    private final Lookup lookup;
+    private final Suspects suspects;
     private final Catalog catalog;
     private final DnsResolver dns;
     private final AgentHandlers agent;
@@ -117,8 +122,18 @@ public final class DiscoveryRoutes {
         }
     }
 
+    /** The parts of the registry that these routes use. */
+    public record Views(
+            Lookup lookup,
+            TableStatus table,
+            Suspects suspects,
+            LocalInstances instances,
+            ProbeProblems checkProblems,
+            SiteGuard site,
+            Handover handover) {}
+
     public DiscoveryRoutes(
-            Registry registry,
+            Views views,
             Registrar registrar,
             Catalog catalog,
             DnsResolver dns,
@@ -126,10 +141,11 @@ public final class DiscoveryRoutes {
             Limits limits,
             Gate gate) {
         this.gate = gate;
-        this.lookup = registry.table();
+        this.lookup = views.lookup();
+        this.suspects = views.suspects();
         this.catalog = catalog;
         this.dns = dns;
-        this.agent = new AgentHandlers(registry, registrar, agent, catalog, lookups, gate);
+        this.agent = new AgentHandlers(views, registrar, agent, catalog, lookups, gate);
         this.limits = limits;
         this.lists = new ListResponses(limits.lists());
     }
@@ -185,7 +201,7 @@ public final class DiscoveryRoutes {
         ApiRoutes.ofInstances(router, gate)
                 .changeWithBody(HttpMethod.POST, "/v1/agent/handover", Parameters.NONE, withBody(agent::handover));
         String confirm = "/v1/services/:name/confirm";
-        api.change(HttpMethod.POST, confirm, Parameters.NONE, new LossConfirmationHandler(lookup)::confirm);
+        api.change(HttpMethod.POST, confirm, Parameters.NONE, new LossConfirmationHandler(suspects)::confirm);
         List.of("/v1/agent/drain", "/v1/agent/handover", confirm).forEach(path -> api.refuseOthers(path, "POST"));
     }
 

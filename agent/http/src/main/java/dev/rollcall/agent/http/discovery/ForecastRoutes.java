@@ -9,7 +9,8 @@ import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.ZoneForecast;
 import dev.rollcall.agent.discovery.catalog.ZoneLoss;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Sites;
+import dev.rollcall.registry.table.TableStatus;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -22,14 +23,16 @@ import java.util.Locale;
 public final class ForecastRoutes {
     private static final String LOST = "lost";
 
-    private final EndpointTable table;
+    private final TableStatus table;
+    private final Sites sites;
     private final Catalog catalog;
     private final AgentListRoutes agents;
     private final Gate gate;
     private final ListResponses responses = new ListResponses(AgentListRoutes.MAX_LISTS);
 
-    public ForecastRoutes(EndpointTable table, Catalog catalog, AgentListRoutes agents, Gate gate) {
+    public ForecastRoutes(TableStatus table, Sites sites, Catalog catalog, AgentListRoutes agents, Gate gate) {
         this.table = table;
+        this.sites = sites;
         this.catalog = catalog;
         this.agents = agents;
         this.gate = gate;
@@ -44,7 +47,9 @@ public final class ForecastRoutes {
         if (lost.isEmpty() || lost.contains("") || lost.size() > ZoneForecast.MAX_ZONES) {
             throw new RejectedException(400, "name 1 to " + ZoneForecast.MAX_ZONES + " zones: ?lost=eu-1&lost=eu-2");
         }
-        agents.withAll(context, all -> new ZoneForecast.Query(table, catalog, ApiRequest.of(context), lost).run(all))
+        agents.withAll(
+                        context,
+                        all -> new ZoneForecast.Query(table, sites, catalog, ApiRequest.of(context), lost).run(all))
                 .onComplete(forecast -> send(context, forecast), context::fail);
     }
 

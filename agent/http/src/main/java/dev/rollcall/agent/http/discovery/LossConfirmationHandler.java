@@ -5,7 +5,7 @@ import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Suspects;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Confirms that the lost instances of a protected service are gone, so that all agents remove them. */
-record LossConfirmationHandler(EndpointTable table) {
+record LossConfirmationHandler(Suspects suspects) {
     private static final Logger LOG = LoggerFactory.getLogger(LossConfirmationHandler.class);
 
     void confirm(RoutingContext context) {
@@ -21,7 +21,7 @@ record LossConfirmationHandler(EndpointTable table) {
         String key = InstanceRecord.INSTANCES + service;
         Permit permit = Permit.of(ApiRequest.of(context));
         permit.require(List.of(service))
-                .compose(owner -> permit.write(backend -> table.confirmLosses(
+                .compose(owner -> permit.write(backend -> suspects.confirmLosses(
                         service, permit.userOrAgent(), new EtcdKeyValue(new EtcdClient(context.vertx(), backend)))))
                 .onSuccess(removed -> {
                     LOG.info(

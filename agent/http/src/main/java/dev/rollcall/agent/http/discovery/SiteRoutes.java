@@ -13,8 +13,9 @@ import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.table.Sites;
 import dev.rollcall.registry.table.records.NotLoadedException;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -28,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /** The route {@code /v1/sites}: the name of this site, its links, and the services that have a rule of failover or use one. */
-public record SiteRoutes(EndpointTable table, Catalog catalog, KeyValue store, Gate gate) {
+public record SiteRoutes(Lookup table, Sites linked, Catalog catalog, KeyValue store, Gate gate) {
     private static final long REPORTS_TIMEOUT_MS = 2_000;
     private static final int MAX_FAILOVERS = 1_000;
 
@@ -46,7 +47,7 @@ public record SiteRoutes(EndpointTable table, Catalog catalog, KeyValue store, G
         }
         SiteDirectory sites = table.directory();
         ReadScope scope = ReadScope.of(ApiRequest.of(context));
-        Future<List<ServiceView>> ruled = scope.filter(table.sites().ruled(), ServiceView::name);
+        Future<List<ServiceView>> ruled = scope.filter(linked.ruled(), ServiceView::name);
         ruled.compose(some -> scope.coversAll())
                 .compose(readsAll -> reports().map(reports -> {
                     List<JsonObject> links = sites.links().keySet().stream()
@@ -82,7 +83,7 @@ public record SiteRoutes(EndpointTable table, Catalog catalog, KeyValue store, G
     }
 
     private JsonObject link(String site, Map<String, JsonObject> reports, boolean readsAll) {
-        LinkState state = Objects.requireNonNullElse(table.sites().link(site), LinkState.connecting(0));
+        LinkState state = Objects.requireNonNullElse(linked.link(site), LinkState.connecting(0));
         JsonObject link = JsonObject.of("name", site)
                 .mergeIn(reports.getOrDefault(SiteLink.REPORTS + site, new JsonObject()))
                 .mergeIn(state.encode());
@@ -91,6 +92,6 @@ public record SiteRoutes(EndpointTable table, Catalog catalog, KeyValue store, G
             List.of("services", "incomplete", "slowed", "problem").forEach(link::remove);
         }
         return link.put("importer", table.directory().importers().getOrDefault(site, ""))
-                .put("lagSeconds", table.sites().lagMs(site) / 1_000);
+                .put("lagSeconds", linked.lagMs(site) / 1_000);
     }
 }

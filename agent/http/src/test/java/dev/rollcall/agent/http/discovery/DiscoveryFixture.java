@@ -14,9 +14,11 @@ import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.dns.DnsCatalog;
 import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.heartbeat.HeartbeatInstances;
 import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.LocalServicesOptions;
@@ -30,7 +32,7 @@ import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.table.Protection;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -100,29 +102,54 @@ final class DiscoveryFixture implements AutoCloseable {
                 .build()
                 .at("127.0.0.1");
         registry = Registry.create(
-                vertx,
+                new VertxEventLoop(vertx),
                 store,
-                HostResolver.ofChecks(vertx, 1)::resolve,
+                on -> new Probes(on, HostResolver.ofChecks(vertx, 1)::resolve),
                 new AgentIdentity("n1", 7),
-                LocalServicesOptions.of(List.of(payments), Duration.ofMillis(100)),
-                EndpointTable.withProtection(vertx, store, HostResolver.ofSuspects(vertx)::resolve));
+                Tables.of(Protection.ON, vertx, store),
+                LocalServicesOptions.of(List.of(payments), Duration.ofMillis(100)));
         catalog = new Catalog(
                 vertx,
-                registry.table(),
+                registry.table().all(),
                 filters,
                 10_000,
                 new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES, () -> null));
-        DnsResolver dns = new DnsResolver(new DnsZone(DnsZone.DEFAULT_DOMAIN), registry.table(), 0);
+        DnsResolver dns = new DnsResolver(
+                new DnsZone(DnsZone.DEFAULT_DOMAIN),
+                registry.table(),
+                DnsCatalog.of(registry.table().all()),
+                0);
         routes = new DiscoveryRoutes(
-                registry,
+                new DiscoveryRoutes.Views(
+                        registry.table(),
+                        registry.table().status(),
+                        registry.table().suspects(),
+                        registry.services().instances(),
+                        registry.services().checks().problems(),
+                        registry.services().site(),
+                        registry.services().handover()),
                 new Registrar(
-                        registry,
-                        new InstanceRequests(new VertxEventLoop(vertx), store, registry.services(), registry.table()),
+                        new Registrar.Local(
+                                registry.services().instances(),
+                                registry.services().registrar(),
+                                registry.services().checks(),
+                                registry.services().modes(),
+                                registry.services().node(),
+                                registry.services().site()),
+                        registry.table(),
+                        registry.table().barrier(),
+                        new InstanceRequests(
+                                new VertxEventLoop(vertx),
+                                store,
+                                "n1",
+                                registry.services().instances(),
+                                registry.services().modes(),
+                                registry.table().barrier()),
                         new HeartbeatInstances(
                                 new VertxEventLoop(vertx),
                                 store,
                                 store,
-                                registry.table(),
+                                registry.table().barrier(),
                                 on -> new Probes(on, HostLookup.system(vertx))),
                         "n1",
                         ""),
@@ -138,11 +165,11 @@ final class DiscoveryFixture implements AutoCloseable {
     /** Starts the registry and waits until the local service is registered. */
     DiscoveryFixture start() {
         registry.start();
-        Await.value(registry.table().ready());
+        Await.value(registry.table().status().ready());
         // The first result of the check changes the record, and with it the indexes.
         Await.until(
                 "payments-1 is checked",
-                () -> registry.table().snapshot().service("payments").instances().stream()
+                () -> registry.table().all().snapshot().service("payments").instances().stream()
                         .anyMatch(instance -> instance.details().reason().endsWith("connection refused")));
         return this;
     }
@@ -162,7 +189,7 @@ final class DiscoveryFixture implements AutoCloseable {
                 0);
         long revision =
                 Await.value(store.txn(List.of(), List.of(put), List.of())).revision();
-        Await.value(registry.table().awaitRevision(revision, 30_000));
+        Await.value(registry.table().barrier().awaitRevision(revision, 30_000));
     }
 
     /** Writes an instance with 40 KB of metadata, which the table may leave out. */
@@ -188,7 +215,13 @@ final class DiscoveryFixture implements AutoCloseable {
         }
         Await.until(
                 "the table contains the instances",
-                () -> registry.table().snapshot().service(service).instances().size() == ids.length);
+                () -> registry.table()
+                                .all()
+                                .snapshot()
+                                .service(service)
+                                .instances()
+                                .size()
+                        == ids.length);
     }
 
     void revokeLease() {
@@ -199,7 +232,7 @@ final class DiscoveryFixture implements AutoCloseable {
         write(new Delete(InstanceRecord.instanceKey(service, id)));
         Await.until(
                 "the table no longer contains the instance",
-                () -> registry.table().snapshot().service(service).instances().stream()
+                () -> registry.table().all().snapshot().service(service).instances().stream()
                         .noneMatch(instance -> instance.id().equals(id)));
     }
 

@@ -36,7 +36,7 @@ class DiscoveryRoutesTest {
         agent.start().put("orders", "o1", Status.PASSING);
         agent.put("orders", "o2", Status.CRITICAL);
         JsonObject response = agent.get("/v1/services").json();
-        long index = agent.registry.table().snapshot().index();
+        long index = agent.registry.table().all().snapshot().index();
         assertEquals(index, response.getLong("index"));
         assertEquals(
                 new JsonObject()
@@ -55,7 +55,7 @@ class DiscoveryRoutesTest {
     void returnsEndpointsOrAllInstancesOfService() {
         agent.start().put("orders", "o1", Status.PASSING, Map.of("k", "v"));
         agent.put("orders", "o2", Status.CRITICAL);
-        long index = agent.registry.table().snapshot().service("orders").index();
+        long index = agent.registry.table().all().snapshot().service("orders").index();
         Response endpoints = agent.get("/v1/services/orders");
         assertEquals(
                 "{\"service\":\"orders\",\"index\":" + index + ",\"endpoints\":[{\"service\":\"orders\",\"id\":\"o1\","
@@ -78,7 +78,7 @@ class DiscoveryRoutesTest {
         agent.put("orders", "o2", Status.CRITICAL);
         Response all = agent.get("/v1/instances");
         assertEquals(List.of("o1", "o2", "payments-1"), ids(all));
-        assertEquals(agent.registry.table().snapshot().index(), all.json().getLong("index"));
+        assertEquals(agent.registry.table().all().snapshot().index(), all.json().getLong("index"));
         assertNotNull(all.headers().get("age"));
         assertEquals("application/json", all.headers().get("content-type"));
         Response head = agent.send(HttpMethod.HEAD, "/v1/instances", Map.of(), Buffer.buffer());
@@ -284,6 +284,7 @@ class DiscoveryRoutesTest {
     private String ownStatus() {
         return agent.registry
                 .table()
+                .all()
                 .snapshot()
                 .service("payments")
                 .instances()

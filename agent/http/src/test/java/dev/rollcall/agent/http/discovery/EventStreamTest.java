@@ -84,7 +84,7 @@ class EventStreamTest {
     void everyEventContainsWholeList(HttpVersion version) {
         Reader reader = open(version, "/v1/services/orders");
         assertEquals("text/event-stream", reader.response.getHeader("content-type"));
-        long index = agent.registry.table().snapshot().service("orders").index();
+        long index = agent.registry.table().all().snapshot().service("orders").index();
         List<String> first = reader.event(0).lines().toList();
         assertEquals("event: endpoints", first.get(0));
         assertEquals("id: " + index, first.get(1));
@@ -100,7 +100,7 @@ class EventStreamTest {
                 "the list is empty",
                 () -> reader.last().getJsonArray("endpoints").isEmpty());
         assertEquals(
-                agent.registry.table().snapshot().service("orders").index(),
+                agent.registry.table().all().snapshot().service("orders").index(),
                 reader.last().getLong("index"));
     }
 

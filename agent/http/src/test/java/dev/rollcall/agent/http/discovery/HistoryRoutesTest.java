@@ -10,6 +10,7 @@ import dev.rollcall.agent.http.history.HistoryRoutes;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.EndpointTable;
@@ -34,8 +35,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HistoryRoutesTest {
     private final Vertx vertx = Vertx.vertx();
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx);
-    private final EndpointTable table = new EndpointTable(vertx, store);
-    private final History history = new History(vertx, store, "n1", true, table);
+    private final EndpointTable table = Tables.unprotected(vertx, store);
+    private final History history = new History(vertx, store, "n1", true, table.all());
     private final HttpServer server = vertx.createHttpServer();
     private final HttpClient client = HttpClient.newHttpClient();
 

@@ -22,6 +22,7 @@ import dev.rollcall.registry.agents.NodeList;
 import dev.rollcall.registry.agents.Nodes;
 import dev.rollcall.registry.agents.ServerList;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.storage.lease.Lessor;
@@ -95,9 +96,9 @@ final class KvFixture implements AutoCloseable {
                 ? memberBackend
                 : new Upstream(vertx, Endpoint.parseList(etcd), ClientOptions.DEFAULT, new Random(1));
         store = new EtcdClient(vertx, backend);
-        table = new EndpointTable(vertx, new EtcdKeyValue(store));
+        table = Tables.unprotected(vertx, new EtcdKeyValue(store));
         table.start();
-        Await.value(table.ready());
+        Await.value(table.status().ready());
         EventLoop loop = new VertxEventLoop(vertx);
         Supplier<Nodes.Host> self = () -> new Nodes.Host(NODE, "10.0.0.9", Nodes.Agent.ALIVE, NodeState.NONE, 0);
         NodeList list = new NodeList(
@@ -105,7 +106,7 @@ final class KvFixture implements AutoCloseable {
                 new EtcdKeyValue(store),
                 new ServerList(() -> Future.succeededFuture(new JsonArray()), loop::nanoTime),
                 self,
-                table::isOutdated,
+                table.status()::isOutdated,
                 1 << 20);
         nodes = new NodeChecks(list, self, id -> Future.succeededFuture(List.of()));
         routes = new KvRoutes(
@@ -184,6 +185,10 @@ final class KvFixture implements AutoCloseable {
 
     Catalog catalog() {
         return new Catalog(
-                vertx, table, false, 0, new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES, () -> null));
+                vertx,
+                table.all(),
+                false,
+                0,
+                new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES, () -> null));
     }
 }

@@ -310,7 +310,7 @@ class SessionsTest {
         long revision = Await.value(agent.store.put(InstanceRecord.instanceKey("t", node), record))
                 .getHeader()
                 .getRevision();
-        Await.value(agent.table.awaitRevision(revision, 60_000));
+        Await.value(agent.table.barrier().awaitRevision(revision, 60_000));
     }
 
     private void awaitEnd(String session) {
