@@ -12,7 +12,6 @@ import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.Lease;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.join.MemberQuery;
 import dev.rollcall.agent.member.api.MemberRemovedException;
@@ -22,17 +21,20 @@ import dev.rollcall.agent.member.autopilot.MissingVote;
 import dev.rollcall.agent.member.membership.ReplacedAddresses;
 import dev.rollcall.agent.member.membership.StartupProgress;
 import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.registry.mirror.LeaseKeeper;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.LeaseGrantResponse;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberListResponse;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.sqlite.DataDirectory;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +65,6 @@ final class AutoRole implements AgentRole {
     private static final long INTERVAL_MS = 1_000;
     private static final long RETRY_START_MS = 10_000;
     private static final long TIMEOUT_S = 30;
-    private static final Duration OFFER_TTL = Duration.ofSeconds(AgentOffer.TTL_S);
     private static final int ADDRESS_CHECKS = 2;
     private static final int DEFAULT_PEER_PORT = 2380;
     private static final String FORBIDDEN =
@@ -89,7 +90,11 @@ final class AutoRole implements AgentRole {
 
     private final MissingVote missingVote;
 
-    private @Nullable Lease lease;
+    /** The lease of this agent's offer. */
+    private record Lease(long id, LeaseKeeper keeper) {}
+
+    private final EventLoop loop;
+    private volatile @Nullable Lease lease;
     private @Nullable AgentOffer offered;
     private long verifiedNanos;
     private int checksWithoutAddress;
@@ -117,6 +122,7 @@ final class AutoRole implements AgentRole {
         this.backend = new ConcurrencyBackend(vertx, new CurrentBackend(client.backend()));
         this.ownBackend = new ConcurrencyBackend(vertx, new CurrentBackend(client.ownBackend()));
         this.asAgent = OwnUsers.agent(this, config.auth().agent());
+        this.loop = new VertxEventLoop(vertx);
         this.store = new EtcdClient(vertx, asAgent);
         thread.setDaemon(true);
     }
@@ -330,9 +336,12 @@ final class AutoRole implements AgentRole {
 
     private void publish(AgentOffer offer) throws InterruptedException, ExecutionException, TimeoutException {
         Lease current = lease;
-        if (current == null || current.expired().isComplete()) {
-            current = await(store.lease(OFFER_TTL));
+        if (current == null) {
+            LeaseGrantResponse granted = await(store.grant(AgentOffer.TTL_S));
+            long id = granted.getID();
+            current = new Lease(id, new LeaseKeeper(loop, granted.getTTL(), () -> store.renew(id), () -> lease = null));
             lease = current;
+            loop.run(current.keeper()::start);
             offered = null;
         }
         long now = System.nanoTime();
@@ -456,7 +465,11 @@ final class AutoRole implements AgentRole {
         try {
             Lease current = lease;
             if (current != null) {
-                current.close().toCompletionStage().toCompletableFuture().get(1, TimeUnit.SECONDS);
+                current.keeper().close();
+                store.revoke(current.id())
+                        .toCompletionStage()
+                        .toCompletableFuture()
+                        .get(1, TimeUnit.SECONDS);
             }
             thread.join(INTERVAL_MS);
         } catch (InterruptedException e) {

@@ -43,7 +43,6 @@ import dev.rollcall.agent.xds.XdsService;
 import dev.rollcall.common.heap.HeapPool;
 import dev.rollcall.common.heap.HeapPool.Part;
 import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.common.store.CatchUp;
 import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.agents.NodeList;
@@ -58,6 +57,7 @@ import dev.rollcall.registry.local.LocalNode;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.LocalServicesOptions;
 import dev.rollcall.registry.local.Reconfiguration;
+import dev.rollcall.registry.mirror.CatchUp;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.SiteDirectory;
@@ -206,7 +206,7 @@ final class Discovery {
 
     private KeyValue store(Vertx vertx, Backend backend, AgentRole role) {
         EtcdClient client = new EtcdClient(vertx, backend);
-        CatchUp catchUp = new CatchUp(client.loop(), new VoterQueue(client, role::holdsStore, role::crowd));
+        CatchUp catchUp = new CatchUp(new VertxEventLoop(vertx), new VoterQueue(client, role::holdsStore, role::crowd));
         catchUps.add(catchUp);
         return new EtcdKeyValue(client, role::dataAgeMs, catchUp);
     }

@@ -2,7 +2,7 @@ package dev.rollcall.agent;
 
 import dev.rollcall.agent.api.http.StoreErrors;
 import dev.rollcall.agent.base.net.LostNetwork;
-import dev.rollcall.common.store.NotAdmittedException;
+import dev.rollcall.registry.mirror.NotAdmittedException;
 import dev.rollcall.registry.table.TableStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;

@@ -1,11 +1,10 @@
 package dev.rollcall.registry.agents;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.agents.Nodes.Agent;
 import dev.rollcall.registry.agents.Nodes.Host;
 import dev.rollcall.registry.agents.Nodes.Server;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -183,18 +182,18 @@ public final class NodeList {
     private record Waiter(long revision, Promise<Void> shown) {}
 
     /** The hosts below one prefix. */
-    private final class Range implements KeyMirror.Listener<Change> {
+    private final class Range implements KeyMirror.Listener {
         /** Completes after the first list, or its failure. */
         final Promise<Void> tried = Promise.promise();
 
         final List<Waiter> waiters = new ArrayList<>();
-        final KeyMirror<Change> mirror;
+        final KeyMirror mirror;
         StoredHosts hosts = new StoredHosts(maxBytes / 2);
         long revision;
         long changedAt;
 
         Range(String prefix) {
-            mirror = KeyMirror.ofRange(loop, StoreSource.ofPrefix(store, prefix), this, Listed::new);
+            mirror = KeyMirror.ofRange(loop, store, prefix, this, Listed::new);
             mirror.start();
         }
 
@@ -230,7 +229,7 @@ public final class NodeList {
                     .onComplete(done -> waiters.remove(waiter));
         }
 
-        private final class Listed implements KeyMirror.Load<Change> {
+        private final class Listed implements KeyMirror.Load {
             private final StoredHosts listed = new StoredHosts(maxBytes / 2);
 
             @Override

@@ -1,9 +1,8 @@
 package dev.rollcall.registry.agents;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.agents.AgentRuns.Run;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.model.KeyBudget;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -49,7 +48,7 @@ public final class VanishedAgents {
     /** Each has the revision of its record, which may be invalid. */
     private volatile AgentRuns<Long> runs;
 
-    private @Nullable KeyMirror<Change> mirror;
+    private @Nullable KeyMirror mirror;
     private long timer = -1;
     private boolean due;
     private boolean listing;
@@ -73,7 +72,7 @@ public final class VanishedAgents {
     public void start() {
         loop.run(() -> {
             close();
-            mirror = KeyMirror.ofRange(loop, StoreSource.ofPrefix(store, AgentRecord.PREFIX), this::apply, Listed::new);
+            mirror = KeyMirror.ofRange(loop, store, AgentRecord.PREFIX, this::apply, Listed::new);
             mirror.start();
         });
     }
@@ -110,7 +109,7 @@ public final class VanishedAgents {
     }
 
     /** No sweep runs during a list, which may end a page between the two keys of an agent. */
-    private final class Listed implements KeyMirror.Load<Change> {
+    private final class Listed implements KeyMirror.Load {
         Listed() {
             clear();
             listing = true;

@@ -2,13 +2,11 @@ package dev.rollcall.registry.election;
 
 import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.local.RenewedLease;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Put;
@@ -54,7 +52,7 @@ public final class RecorderElection {
     private final List<Duty> duties = new ArrayList<>();
     private final RenewedLease lease;
     private final Backoff backoff;
-    private final KeyMirror<Change> mirror;
+    private final KeyMirror mirror;
     private BooleanSupplier member = () -> false;
     private Supplier<Future<Boolean>> membersAreAgents = () -> Future.succeededFuture(false);
     private long candidacyTimer = -1;
@@ -86,7 +84,8 @@ public final class RecorderElection {
         this.lease = new RenewedLease(loop, store, this::restart);
         this.mirror = KeyMirror.ofKeys(
                 loop,
-                StoreSource.ofKeys(store, List.of(key)),
+                store,
+                List.of(key),
                 (revision, changes) -> changes.forEach(change -> update(change.deleted() ? null : change.pair())),
                 (revision, found) ->
                         update(found.isEmpty() ? null : found.get(0).pair()));

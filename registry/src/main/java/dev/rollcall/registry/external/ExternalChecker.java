@@ -1,11 +1,10 @@
 package dev.rollcall.registry.external;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.common.text.PlainText;
 import dev.rollcall.registry.local.ExternalRegistration;
 import dev.rollcall.registry.local.ExternalService;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -106,7 +105,7 @@ public final class ExternalChecker {
     /** The checks from one election until its end. All keys are those of definitions. */
     private final class Term {
         final Compare elected;
-        final KeyMirror<Change> mirror;
+        final KeyMirror mirror;
         final Map<String, ExternalRegistration> checked = new HashMap<>();
         final KeyBudget budget = new KeyBudget(maxBytes, ExternalService.MAX);
         final Set<String> leftOut = ConcurrentHashMap.newKeySet();
@@ -125,13 +124,12 @@ public final class ExternalChecker {
 
         Term(Compare elected) {
             this.elected = elected;
-            StoreSource definitions = StoreSource.ofPrefix(store, ExternalService.PREFIX);
-            this.mirror = KeyMirror.ofRange(loop, definitions, this::changed, Listed::new);
+            this.mirror = KeyMirror.ofRange(loop, store, ExternalService.PREFIX, this::changed, Listed::new);
             mirror.start();
             loop.after(REVIEW_MS, this::review);
         }
 
-        private final class Listed implements KeyMirror.Load<Change> {
+        private final class Listed implements KeyMirror.Load {
             private final Set<String> gone = new HashSet<>(checked.keySet());
 
             Listed() {

@@ -1,8 +1,7 @@
 package dev.rollcall.registry.history;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValueException;
@@ -39,7 +38,7 @@ public final class Deletions {
     private final TimedStore store;
     private final BooleanSupplier wanted;
     private final Consumer<InstanceChange> history;
-    private final Map<String, KeyMirror<Change>> mirrors = new HashMap<>();
+    private final Map<String, KeyMirror> mirrors = new HashMap<>();
     private final Map<DeletedRecord.Kind, Group> pending = new EnumMap<>(DeletedRecord.Kind.class);
     private long timer = -1;
     private boolean reporting;
@@ -87,7 +86,7 @@ public final class Deletions {
     }
 
     private void watch(String prefix) {
-        KeyMirror.Listener<Change> listener = new KeyMirror.Listener<>() {
+        KeyMirror.Listener listener = new KeyMirror.Listener() {
             @Override
             public void changed(long revision, List<Change> changes) {
                 changes.stream().filter(Change::deleted).forEach(Deletions.this::add);
@@ -100,15 +99,14 @@ public final class Deletions {
 
             @Override
             public void failed(Throwable cause) {
-                KeyMirror<Change> mirror = mirrors.get(prefix);
+                KeyMirror mirror = mirrors.get(prefix);
                 if (mirror != null && cause instanceof KeyValueException refused && refused.isDenied()) {
                     mirror.close();
                     loop.after(DENIED_MS, () -> mirrors.remove(prefix, mirror));
                 }
             }
         };
-        KeyMirror<Change> mirror =
-                KeyMirror.ofChanges(loop, StoreSource.ofPrefix(store.untimed(), prefix), listener, 0);
+        KeyMirror mirror = KeyMirror.ofChanges(loop, store.untimed(), prefix, listener, 0);
         mirrors.put(prefix, mirror);
         mirror.start();
     }

@@ -1,10 +1,9 @@
 package dev.rollcall.registry.history;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.history.HistoryLoader.Loaded;
 import dev.rollcall.registry.history.InstanceTracker.Observed;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * this agent is still the recorder. So a batch whose response was lost is not written twice, and an agent that was
  * replaced as the recorder cannot write. Confined to its loop.
  */
-final class RecordingSession implements KeyMirror.Listener<Change> {
+final class RecordingSession implements KeyMirror.Listener {
     /** At most four transactions per second. */
     private static final long WRITE_INTERVAL_MS = 250;
 
@@ -68,7 +67,7 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
     private long unwrittenSinceMs = Long.MAX_VALUE;
     private long watchEndedMs;
     private long checkTimer = -1;
-    private @Nullable KeyMirror<Change> mirror;
+    private @Nullable KeyMirror mirror;
     private @Nullable Promise<Void> finished;
     private int leaseQueries;
     private int rereads;
@@ -145,8 +144,7 @@ final class RecordingSession implements KeyMirror.Listener<Change> {
             Position after = i < missed.size() - 1 ? position : new Position(loaded.revision(), 0, 0, instances.size());
             enqueue(missed.get(i), missed.get(i).revision(), after);
         }
-        mirror = KeyMirror.ofChanges(
-                loop, StoreSource.ofPrefix(store.untimed(), Position.WATCHED), this, loaded.revision());
+        mirror = KeyMirror.ofChanges(loop, store.untimed(), Position.WATCHED, this, loaded.revision());
         mirror.start();
         checkTimer = loop.after(limits.checkMs(), this::check);
     }

@@ -1,9 +1,8 @@
 package dev.rollcall.registry.imports;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.imports.ImportWriter.Write;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
@@ -44,7 +43,7 @@ public final class AbandonedImports {
     private final EventLoop loop;
     private final KeyValue store;
     private Sources sources = new Sources();
-    private @Nullable KeyMirror<Change> mirror;
+    private @Nullable KeyMirror mirror;
     private Future<Void> sweep = Future.succeededFuture();
     private volatile int count;
 
@@ -61,8 +60,8 @@ public final class AbandonedImports {
     public void start() {
         stop();
         loop.run(() -> {
-            StoreSource keys = StoreSource.ofPrefix(store, ImportState.PREFIX);
-            mirror = KeyMirror.ofRange(loop, keys, (revision, changes) -> sources.add(changes), Sources::new);
+            mirror = KeyMirror.ofRange(
+                    loop, store, ImportState.PREFIX, (revision, changes) -> sources.add(changes), Sources::new);
             mirror.start();
             tick(mirror);
         });
@@ -80,7 +79,7 @@ public final class AbandonedImports {
     }
 
     /** Counts ticks instead of time, so that a pause of this process is not held against an importer. */
-    private void tick(KeyMirror<Change> started) {
+    private void tick(KeyMirror started) {
         if (!started.equals(mirror)) {
             return;
         }
@@ -204,7 +203,7 @@ public final class AbandonedImports {
         }
     }
 
-    private final class Sources implements KeyMirror.Load<Change> {
+    private final class Sources implements KeyMirror.Load {
         final Map<String, Source> byName = new TreeMap<>();
 
         @Override

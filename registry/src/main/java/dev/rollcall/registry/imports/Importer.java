@@ -1,10 +1,9 @@
 package dev.rollcall.registry.imports;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.election.RecorderElection;
 import dev.rollcall.registry.imports.ImportWriter.Write;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -49,8 +48,8 @@ public final class Importer {
     private final Source source;
     private final ReconcileQueue queue;
     private final ImportedWarmUps warmUps;
-    private final KeyMirror<Change> records;
-    private final KeyMirror<Change> stateMirror;
+    private final KeyMirror records;
+    private final KeyMirror stateMirror;
     private final Map<String, String> notes = new HashMap<>();
 
     private @Nullable Records stored;
@@ -98,13 +97,13 @@ public final class Importer {
         this.source = source;
         this.queue = new ReconcileQueue(loop, this::reconcile, source::written);
         this.warmUps = new ImportedWarmUps(loop, queue::add);
-        KeyMirror.Listener<Change> listener =
+        KeyMirror.Listener listener =
                 (at, changes) -> Objects.requireNonNull(stored).apply(changes, queue::add);
-        this.records =
-                KeyMirror.ofRange(loop, StoreSource.ofPrefix(store, InstanceRecord.INSTANCES), listener, Records::new);
+        this.records = KeyMirror.ofRange(loop, store, InstanceRecord.INSTANCES, listener, Records::new);
         this.stateMirror = KeyMirror.ofKeys(
                 loop,
-                StoreSource.ofKeys(store, List.of(ImportState.key(options.name()))),
+                store,
+                List.of(ImportState.key(options.name())),
                 (revision, changes) -> changes.forEach(change -> stateRead(change.deleted() ? null : change.pair())),
                 (revision, found) ->
                         stateRead(found.isEmpty() ? null : found.get(0).pair()));
@@ -295,7 +294,7 @@ public final class Importer {
     }
 
     /** The stored records of this source, by service and id. */
-    private final class Records implements KeyMirror.Load<Change> {
+    private final class Records implements KeyMirror.Load {
         final Map<String, Map<String, Write>> services = new HashMap<>();
 
         void apply(List<Change> changes, Consumer<String> affected) {

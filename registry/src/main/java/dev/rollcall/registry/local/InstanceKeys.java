@@ -1,6 +1,6 @@
 package dev.rollcall.registry.local;
 
-import dev.rollcall.common.store.KeyMirror;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * transactions update them. After {@link #follow} it also tracks the keys of the previous id until {@link #forgetPreviousKeys}.
  * Confined to its loop.
  */
-final class InstanceKeys implements KeyMirror.Listener<Change> {
+final class InstanceKeys implements KeyMirror.Listener {
     private final Registration.Shared shared;
     private final InstanceReconciler reconciler;
     private final List<TrackedKey> previousKeys = new ArrayList<>();
@@ -32,7 +32,7 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
     private TrackedKey endpoint;
     private Knowledge knowledge = Knowledge.NONE;
     private boolean closed;
-    private @Nullable KeyMirror<Change> mirror;
+    private @Nullable KeyMirror mirror;
 
     /** The lease whose watch replaces the mirror; 0 for none. */
     private long watchedBy;
@@ -209,7 +209,7 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
         boolean withoutMirror = isAssumed() || watchedBy != 0;
         knowledge = isAssumed() ? Knowledge.READ : knowledge;
         if (!closed && !useLeaseWatch(revision) && withoutMirror) {
-            KeyMirror<Change> created = newMirror();
+            KeyMirror created = newMirror();
             shared.watchStarts().add(() -> {
                 if (created == mirror && !closed) {
                     created.startAfter(revision);
@@ -265,10 +265,13 @@ final class InstanceKeys implements KeyMirror.Listener<Change> {
         }
     }
 
-    private KeyMirror<Change> newMirror() {
+    private KeyMirror newMirror() {
         stopWatching();
-        InstanceSource source = new InstanceSource(shared, names(), reconciler::whenIdle);
-        mirror = KeyMirror.ofKeys(shared.loop(), source, this, this::listed);
+        List<String> names = names();
+        // The steps that follow a read usually put the keys on a lease that is watched anyway.
+        mirror = KeyMirror.ofKeys(shared.loop(), shared.store(), names, this, this::listed)
+                .readWith(() -> shared.batches().read(names))
+                .openWatchesWith(reconciler::whenIdle);
         return mirror;
     }
 

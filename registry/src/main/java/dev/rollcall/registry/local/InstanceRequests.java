@@ -1,9 +1,8 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.local.RequestFailedException.Kind;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.mirror.TimedStore;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -191,7 +190,7 @@ public final class InstanceRequests {
         private final InstanceRequest request;
         private final StoreWriter writer;
 
-        private @Nullable KeyMirror<Change> mirror;
+        private @Nullable KeyMirror mirror;
         private long timer = -1;
         private boolean accepted;
         private long drainDelayMs;
@@ -256,8 +255,8 @@ public final class InstanceRequests {
         }
 
         private void awaitOwner(long revision, String agent, String record) {
-            KeyMirror.Listener<Change> listener = (at, changes) -> changes.forEach(change -> changed(change, agent));
-            mirror = KeyMirror.ofChanges(loop, StoreSource.ofKeys(store.untimed(), List.of(key)), listener, revision);
+            KeyMirror.Listener listener = (at, changes) -> changes.forEach(change -> changed(change, agent));
+            mirror = KeyMirror.ofKeyChanges(loop, store.untimed(), key, listener, revision);
             mirror.start();
             timer = loop.after(OWNER_TIMEOUT_MS, () -> withdraw(revision, agent, record));
         }

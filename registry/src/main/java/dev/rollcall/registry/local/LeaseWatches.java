@@ -1,8 +1,7 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.registry.mirror.LeaseSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.LeaseState;
@@ -74,10 +73,10 @@ final class LeaseWatches {
                 && byKey.get(keys.instance().key()) == keys;
     }
 
-    private final class Watched implements KeyMirror.Listener<Change> {
+    private final class Watched implements KeyMirror.Listener {
         private final SharedLease lease;
         private final long id;
-        private final KeyMirror<Change> mirror;
+        private final KeyMirror mirror;
         private final Promise<Void> decided = Promise.promise();
         private volatile LeaseState latest = new LeaseState(0, 0, 0);
 
@@ -89,8 +88,7 @@ final class LeaseWatches {
         Watched(SharedLease lease) {
             this.lease = lease;
             this.id = lease.id();
-            LeaseSource source = new LeaseSource(store, id, state -> latest = state);
-            this.mirror = KeyMirror.ofKeys(loop, source, this, (revision, none) -> verify(revision));
+            this.mirror = KeyMirror.ofLease(loop, store, id, this, state -> latest = state, this::verify);
         }
 
         private void verify(long revision) {

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.LeaseKeeper;
+import dev.rollcall.registry.mirror.LeaseKeeper;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;

@@ -1,9 +1,8 @@
 package dev.rollcall.registry.local;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.Pacing;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.registry.port.Pacing;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.HashMap;
@@ -230,13 +229,7 @@ final class SharedLease {
         }
         loop.timed(pool.store.leaseKeys(id))
                 .compose(keys -> id == lease.id() ? compare(id, keys) : Future.succeededFuture())
-                .onFailure(cause -> {
-                    if (cause instanceof KeyValueException refused && refused.isUnimplemented()) {
-                        List.copyOf(holders).forEach(holder -> holder.compare(id, Set.of()));
-                    } else {
-                        auditWithin(LATE_WRITE_MS / 2);
-                    }
-                });
+                .onFailure(cause -> auditWithin(LATE_WRITE_MS / 2));
     }
 
     private Future<Void> compare(long id, List<String> keys) {

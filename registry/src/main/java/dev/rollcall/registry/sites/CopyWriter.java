@@ -1,11 +1,10 @@
 package dev.rollcall.registry.sites;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.common.text.Sha256;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.imports.ReconcileQueue;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -70,7 +69,7 @@ final class CopyWriter {
     private final List<Compare> fence;
     private final Runnable onCaughtUp;
     private final ReconcileQueue queue;
-    private final KeyMirror<Change> mirror;
+    private final KeyMirror mirror;
     private final WriteAllowance allowance;
     /** Since when each service may differ, oldest first. */
     private final Map<String, Long> pendingSinceMs = new LinkedHashMap<>();
@@ -127,10 +126,9 @@ final class CopyWriter {
         this.onCaughtUp = onCaughtUp;
         this.allowance = new WriteAllowance(loop, shared::bytesPerHour, service -> changed(Set.of(service)));
         this.queue = new ReconcileQueue(loop, this::reconcile, this::ended);
-        StoreSource keys = StoreSource.ofPrefix(shared.store.untimed(), prefix);
-        KeyMirror.Listener<Change> listener =
+        KeyMirror.Listener listener =
                 (revision, changes) -> changed(Objects.requireNonNull(stored).apply(changes));
-        this.mirror = KeyMirror.ofRange(loop, keys, listener, Copies::new);
+        this.mirror = KeyMirror.ofRange(loop, shared.store.untimed(), prefix, listener, Copies::new);
         mirror.start();
     }
 
@@ -398,7 +396,7 @@ final class CopyWriter {
     }
 
     /** The stored copies by service and id. */
-    private final class Copies implements KeyMirror.Load<Change> {
+    private final class Copies implements KeyMirror.Load {
         final Map<String, Map<String, Copy>> services = new HashMap<>();
         int instances;
 

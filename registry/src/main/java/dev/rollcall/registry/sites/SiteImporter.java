@@ -2,14 +2,12 @@ package dev.rollcall.registry.sites;
 
 import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.registry.election.RecorderElection;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
-import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.Get;
@@ -33,7 +31,7 @@ final class SiteImporter {
     private final SiteImporters shared;
     private final EventLoop loop;
     private final String key;
-    private KeyMirror<Change> mirror;
+    private KeyMirror mirror;
     private @Nullable SiteLink link;
     private long linkRevision;
     private @Nullable RecorderElection election;
@@ -54,10 +52,11 @@ final class SiteImporter {
         mirror.start();
     }
 
-    private KeyMirror<Change> newMirror() {
+    private KeyMirror newMirror() {
         return KeyMirror.ofKeys(
                 loop,
-                StoreSource.ofKeys(shared.store.untimed(), List.of(key)),
+                shared.store.untimed(),
+                List.of(key),
                 (revision, changes) -> changes.forEach(change -> defined(change.deleted() ? null : change.pair())),
                 (revision, found) ->
                         defined(found.isEmpty() ? null : found.get(0).pair()));

@@ -1,14 +1,14 @@
 package dev.rollcall.registry.sim;
 
 import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.common.store.CatchUp;
-import dev.rollcall.common.store.Pacing;
+import dev.rollcall.registry.mirror.CatchUp;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Grant;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.port.KeyValue.Watch;
 import dev.rollcall.registry.port.KeyValue.WatchHandler;
 import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.registry.port.Pacing;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.lang.reflect.InvocationHandler;
@@ -70,10 +70,10 @@ final class StoreLink {
                 return null;
             }
             if (method.getName().equals("scan")) {
-                sendEmptyPages(arguments[2]);
+                return scan(method, arguments);
             }
-            if (List.of("scan", "onConfirmed").contains(method.getName())) {
-                return InvocationHandler.invokeDefault(link, method, arguments);
+            if (method.getName().equals("onConfirmed")) {
+                return null;
             }
             if (method.getReturnType() == Watch.class) {
                 return new LinkedWatch(method, arguments);
@@ -144,19 +144,26 @@ final class StoreLink {
             if (losingResponses && random.nextBoolean()) {
                 lose.run();
             } else {
-                long pagesMs = method.getName().equals("list") ? listMs : 0;
+                long pagesMs = method.getName().equals("scan") && !(boolean) arguments[1] ? listMs : 0;
                 process.deliver(delayMs() + pagesMs, () -> response.complete(result.result(), result.cause()));
             }
         });
         return response.future();
     }
 
-    /** A reader waits for a long list as long as pages arrive. */
+    /** A reader waits for a long list as long as pages arrive. The last one has all pairs. */
     @SuppressWarnings("unchecked")
-    private void sendEmptyPages(Object reader) {
+    private Future<?> scan(Method method, Object[] arguments) {
+        Consumer<List<KeyValue.Pair>> reader = (Consumer<List<KeyValue.Pair>>) arguments[2];
         for (long ms = 1_000; ms < listMs; ms += 1_000) {
-            process.deliver(ms, () -> ((Consumer<List<KeyValue.Pair>>) reader).accept(List.of()));
+            process.deliver(ms, () -> reader.accept(List.of()));
         }
+        List<KeyValue.Pair> all = new ArrayList<>();
+        arguments[2] = (Consumer<List<KeyValue.Pair>>) all::addAll;
+        return call(method, arguments).map(end -> {
+            reader.accept(all);
+            return end;
+        });
     }
 
     private long delayMs() {
@@ -275,6 +282,11 @@ final class StoreLink {
         @Override
         public Future<Void> opened() {
             return opened.future();
+        }
+
+        @Override
+        public void abort() {
+            close();
         }
 
         @Override

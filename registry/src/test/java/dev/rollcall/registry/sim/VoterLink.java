@@ -1,14 +1,15 @@
 package dev.rollcall.registry.sim;
 
 import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.common.store.CatchUp;
-import dev.rollcall.common.store.Pacing;
+import dev.rollcall.registry.fixture.InMemoryKeyValue.Listing;
+import dev.rollcall.registry.mirror.CatchUp;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValue.Watch;
 import dev.rollcall.registry.port.KeyValue.WatchHandler;
 import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.registry.port.Pacing;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.lang.reflect.Method;
@@ -79,7 +80,7 @@ final class VoterLink implements CatchUp.Store {
             }
             case "onMissingAgents" -> null;
             case "scan" -> scan((String) arguments[0], (Consumer<List<Pair>>) arguments[2]);
-            case "watch", "watchLease" -> new BusyWatch(method, arguments);
+            case "watch", "watchKey", "watchLease" -> new BusyWatch(method, arguments);
             default -> call(method, arguments);
         });
     }
@@ -179,17 +180,13 @@ final class VoterLink implements CatchUp.Store {
     }
 
     private void readPage(
-            String prefix,
-            KeyValue.@Nullable Listing begun,
-            int from,
-            Consumer<List<Pair>> pages,
-            Promise<KeyValue.Scan> done) {
+            String prefix, @Nullable Listing begun, int from, Consumer<List<Pair>> pages, Promise<KeyValue.Scan> done) {
         Runnable fail = () -> respond(() -> done.tryFail(unavailable()));
         send(
                 fail,
                 used -> used.voter.add(() -> {
                     used.voter.called(used);
-                    KeyValue.Listing all =
+                    Listing all =
                             begun != null ? begun : store.keys.list(prefix).result();
                     int to = Math.min(all.pairs().size(), from + PAGE_PAIRS);
                     return new BusyVoter.Result(CALL_US + PAIR_US * (to - from), () -> {
@@ -338,6 +335,11 @@ final class VoterLink implements CatchUp.Store {
         @Override
         public Future<Void> opened() {
             return opened.future();
+        }
+
+        @Override
+        public void abort() {
+            close();
         }
 
         @Override

@@ -2,14 +2,14 @@ package dev.rollcall.agent.consul;
 
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.EtcdSource;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
 import dev.rollcall.common.store.VertxEventLoop;
+import dev.rollcall.registry.mirror.KeyMirror;
+import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
-import dev.rollcall.storage.api.Event;
 import io.vertx.core.Context;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -40,7 +40,7 @@ public final class RangeWatches {
     /** The clients that have open watches. The watches of a client share one stream. Confined to {@link #loop}. */
     private final Map<Backend, Shared> clients = new HashMap<>();
 
-    private record Shared(EtcdClient client, Set<RangeWatch> watches) {}
+    private record Shared(KeyValue store, Set<RangeWatch> watches) {}
 
     /** What a watch is for. Clients with different permissions have different backends. */
     private record Watched(Backend backend, List<KeyRange> keys) {}
@@ -57,6 +57,7 @@ public final class RangeWatches {
      * Runs a task, on another thread, when the keys may have changed after a revision. Returns what cancels that.
      *
      * @param backend the store, with the permissions of the client
+     * @param keys single keys or prefixes
      */
     public Runnable subscribe(Backend backend, List<KeyRange> keys, long index, Runnable changed) {
         Watched watched = new Watched(backend, keys);
@@ -72,8 +73,9 @@ public final class RangeWatches {
         if (watch == null || watch.ended || waiter.index() < watch.afterRevision) {
             // A watch that began too late serves its own queries until they end.
             Shared shared = clients.computeIfAbsent(
-                    watched.backend(), backend -> new Shared(new EtcdClient(vertx, backend), new HashSet<>()));
-            watch = new RangeWatch(watched, shared.client(), waiter.index());
+                    watched.backend(),
+                    backend -> new Shared(new EtcdKeyValue(new EtcdClient(vertx, backend)), new HashSet<>()));
+            watch = new RangeWatch(watched, shared.store(), waiter.index());
             shared.watches().add(watch);
             watches.put(watched, watch);
             watch.mirrors.forEach(KeyMirror::start);
@@ -88,7 +90,7 @@ public final class RangeWatches {
      */
     private final class RangeWatch {
         private final Watched watched;
-        private final List<KeyMirror<Event>> mirrors = new ArrayList<>();
+        private final List<KeyMirror> mirrors = new ArrayList<>();
         /** The watch reports all changes after this revision. */
         private final long afterRevision;
 
@@ -99,12 +101,16 @@ public final class RangeWatches {
 
         private boolean ended;
 
-        RangeWatch(Watched watched, EtcdClient client, long afterRevision) {
+        RangeWatch(Watched watched, KeyValue store, long afterRevision) {
             this.watched = watched;
             this.afterRevision = afterRevision;
             EventLoop tasks = new VertxEventLoop(loop);
             for (KeyRange range : watched.keys()) {
-                mirrors.add(KeyMirror.ofChanges(tasks, new EtcdSource(client, range), new Changes(), afterRevision));
+                String start = EtcdKeyValue.keyText(range.start());
+                mirrors.add(
+                        range.end().isEmpty()
+                                ? KeyMirror.ofKeyChanges(tasks, store, start, new Changes(), afterRevision)
+                                : KeyMirror.ofChanges(tasks, store, start, new Changes(), afterRevision));
             }
         }
 
@@ -154,12 +160,12 @@ public final class RangeWatches {
         }
 
         /** Ends the watch if it may have missed a change. The queries then read the keys and get them, or the error. */
-        private final class Changes implements KeyMirror.Listener<Event> {
+        private final class Changes implements KeyMirror.Listener {
             private boolean begun;
 
             @Override
-            public void changed(long revision, List<Event> events) {
-                if (events.isEmpty()) {
+            public void changed(long revision, List<KeyValue.Change> changes) {
+                if (changes.isEmpty()) {
                     return;
                 }
                 lastChange = Math.max(lastChange, revision);
@@ -185,7 +191,7 @@ public final class RangeWatches {
 
             @Override
             public void failed(Throwable cause) {
-                if (cause instanceof EtcdException error
+                if (cause.getCause() instanceof EtcdException error
                         && error.code() != EtcdError.NO_LEADER.code()
                         && error.code() != EtcdError.TOO_MANY_REQUESTS.code()) {
                     end();

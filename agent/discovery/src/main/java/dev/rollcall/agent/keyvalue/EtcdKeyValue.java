@@ -6,17 +6,15 @@ import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.agent.base.store.StoreIds;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.EtcdSource;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.client.RangeBatches;
 import dev.rollcall.agent.client.RangeScan;
-import dev.rollcall.common.store.HistoryLostException;
-import dev.rollcall.common.store.KeySource;
-import dev.rollcall.common.store.Pacing;
+import dev.rollcall.agent.client.WatchListener;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.registry.port.Pacing;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
@@ -27,6 +25,7 @@ import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -40,7 +39,7 @@ public final class EtcdKeyValue implements KeyValue {
     private final Pacing pacing;
     private final RangeBatches batches;
 
-    /** Creates a store that does not know the age of its data, so that {@link #listStale} always fails. */
+    /** Creates a store that does not know the age of its data, so that a stale {@link #scan} always fails. */
     public EtcdKeyValue(EtcdClient client) {
         this(client, () -> Future.failedFuture("the age of the data is unknown"), Pacing.NONE);
     }
@@ -59,19 +58,7 @@ public final class EtcdKeyValue implements KeyValue {
         this.dataAgeMs = dataAgeMs;
     }
 
-    @Override
-    public Future<Listing> list(String prefix) {
-        return translated(client.list(prefix).map(KeyValueMessages::listing));
-    }
-
     /** Gets the age first, because data read later cannot be older. */
-    @Override
-    public Future<StaleListing> listStale(String prefix) {
-        Future<Long> age = dataAgeMs.get();
-        return translated(age.compose(ageMs -> client.listSerializable(prefix)
-                .map(listing -> new StaleListing(KeyValueMessages.listing(listing), ageMs))));
-    }
-
     @Override
     public Future<Scan> scan(String prefix, boolean stale, Consumer<List<Pair>> pages) {
         Future<Long> age = stale ? dataAgeMs.get() : Future.succeededFuture(0L);
@@ -112,7 +99,7 @@ public final class EtcdKeyValue implements KeyValue {
     /** A member would choose an id that names it as the holder. */
     @Override
     public Future<Grant> grantForClient(long ttlSeconds) {
-        long id = client.loop().random().nextLong(1, Long.MAX_VALUE);
+        long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
         var request = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds);
         return translated(client.call(EtcdMethod.LEASE_GRANT, request.build(), LeaseGrantResponse.parser())
                 .map(granted -> new Grant(granted.getID(), granted.getTTL())));
@@ -166,7 +153,13 @@ public final class EtcdKeyValue implements KeyValue {
 
     @Override
     public Watch watch(String prefix, long fromRevision, WatchHandler handler) {
-        return asWatch(new EtcdSource(client, withPrefix(prefix)).watch(fromRevision, new Translator(handler)));
+        return asWatch(client.watch(withPrefix(prefix), fromRevision, new Translator(handler)));
+    }
+
+    @Override
+    public Watch watchKey(String key, long fromRevision, WatchHandler handler) {
+        KeyRange single = KeyRange.key(KeyValueMessages.keyBytes(key));
+        return asWatch(client.watch(single, fromRevision, new Translator(handler)));
     }
 
     @Override
@@ -186,10 +179,10 @@ public final class EtcdKeyValue implements KeyValue {
 
     @Override
     public Watch watchLease(long leaseId, long fromRevision, WatchHandler handler) {
-        return asWatch(EtcdSource.watchLease(client, leaseId, fromRevision, new Translator(handler)));
+        return asWatch(client.watchLease(leaseId, fromRevision, new Translator(handler)));
     }
 
-    private static Watch asWatch(KeySource.Watch watch) {
+    private static Watch asWatch(dev.rollcall.agent.client.Watch watch) {
         return new Watch() {
             @Override
             public Future<Void> opened() {
@@ -208,8 +201,13 @@ public final class EtcdKeyValue implements KeyValue {
         };
     }
 
+    /** Returns the text that stands for a key in this store. Any bytes have one. */
+    public static String keyText(ByteString key) {
+        return KeyValueMessages.keyText(key);
+    }
+
     private static KeyRange withPrefix(String prefix) {
-        return KeyRange.prefix(ByteString.copyFromUtf8(prefix));
+        return KeyRange.prefix(KeyValueMessages.keyBytes(prefix));
     }
 
     private static <T> Future<T> translated(Future<T> result) {
@@ -230,17 +228,24 @@ public final class EtcdKeyValue implements KeyValue {
         return cause;
     }
 
-    private record Translator(WatchHandler handler) implements KeySource.Handler<Event> {
+    private record Translator(WatchHandler handler) implements WatchListener {
         @Override
-        public void changes(long revision, List<Event> events) {
+        public void events(long revision, List<Event> events) {
             handler.changes(
                     revision, events.stream().map(KeyValueMessages::change).toList());
         }
 
         @Override
+        public void compacted(long compactRevision) {
+            handler.compacted(compactRevision);
+        }
+
+        /** A response that is too large counts as compacted, as in {@link #sample}. */
+        @Override
         public void closed(Throwable cause) {
-            if (cause instanceof HistoryLostException lost) {
-                handler.compacted(lost.compactRevision());
+            boolean unavailable = cause instanceof EtcdException error && error.code() == EtcdError.COMPACTED.code();
+            if (unavailable || RangeScan.isTooLarge(cause)) {
+                handler.compacted(0);
             } else {
                 handler.closed(translate(cause));
             }

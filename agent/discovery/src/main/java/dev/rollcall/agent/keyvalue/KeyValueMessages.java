@@ -2,7 +2,6 @@ package dev.rollcall.agent.keyvalue;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.base.store.StoreIds;
-import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.TxnParts;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.storage.api.Event;
@@ -22,7 +21,7 @@ final class KeyValueMessages {
      * Decodes a key without loss, because keys are compared and pages continue after them. If it is not UTF-8, each byte above 127 becomes
      * an unpaired surrogate, which no valid key decodes to.
      */
-    private static String keyText(ByteString key) {
+    static String keyText(ByteString key) {
         if (key.isValidUtf8()) {
             return key.toStringUtf8();
         }
@@ -32,7 +31,7 @@ final class KeyValueMessages {
     }
 
     /** Reverses {@link #keyText}. */
-    private static ByteString keyBytes(String key) {
+    static ByteString keyBytes(String key) {
         byte[] bytes = new byte[key.length()];
         for (int i = 0; i < bytes.length; i++) {
             char next = key.charAt(i);
@@ -75,10 +74,6 @@ final class KeyValueMessages {
                 .toList();
         return new KeyValue.TxnResult(
                 response.getSucceeded(), response.getHeader().getRevision(), found);
-    }
-
-    static KeyValue.Listing listing(EtcdClient.Listing listing) {
-        return new KeyValue.Listing(listing.revision(), pairs(listing.pairs()));
     }
 
     static RangeRequest range(KeyValue.Range range) {

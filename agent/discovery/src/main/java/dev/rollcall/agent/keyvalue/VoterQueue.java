@@ -3,13 +3,13 @@ package dev.rollcall.agent.keyvalue;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.Watch;
 import dev.rollcall.agent.client.WatchListener;
 import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.common.store.CatchUp;
-import dev.rollcall.common.store.HistoryLostException;
-import dev.rollcall.common.store.KeySource;
-import dev.rollcall.common.store.Pacing;
+import dev.rollcall.registry.mirror.CatchUp;
+import dev.rollcall.registry.mirror.HistoryLostException;
 import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.registry.port.Pacing;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.MemberListRequest;
 import dev.rollcall.storage.api.MemberListResponse;
@@ -50,7 +50,7 @@ public record VoterQueue(EtcdClient client, BooleanSupplier holdsStore, Supplier
     private static final class Place implements Pacing.Ticket, WatchListener {
         private final EtcdClient client;
         private final CatchUp.Answers answers;
-        private KeySource.@Nullable Watch request;
+        private @Nullable Watch request;
         private boolean loggedIn;
         private boolean left;
 
@@ -61,7 +61,7 @@ public record VoterQueue(EtcdClient client, BooleanSupplier holdsStore, Supplier
 
         synchronized void ask() {
             if (!left) {
-                KeySource.Watch asked = client.askForAdmission(this);
+                Watch asked = client.askForAdmission(this);
                 request = asked;
                 asked.opened().onSuccess(none -> answers.queued());
             }

@@ -16,8 +16,12 @@ import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.client.ClientOptions;
+import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.Upstream;
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValueException;
 import dev.rollcall.storage.api.CompactionRequest;
@@ -48,6 +52,7 @@ class EtcdKeyValueTest {
     private final ApiFixture server = new ApiFixture();
     private final MemoryBackend backend = new MemoryBackend();
     private Upstream upstream;
+    private EtcdClient client;
     private EtcdKeyValue store;
 
     @BeforeEach
@@ -58,7 +63,8 @@ class EtcdKeyValueTest {
                 ClientOptions.DEFAULT,
                 new Random(1));
         server.closeLater(upstream::close);
-        store = storeOn(upstream);
+        client = clientOn(upstream);
+        store = new EtcdKeyValue(client);
     }
 
     @AfterEach
@@ -122,31 +128,31 @@ class EtcdKeyValueTest {
     void listsAllPagesAtOneRevision() {
         fill(2_500);
         AtomicInteger pages = new AtomicInteger();
-        EtcdKeyValue interrupted = storeOn(new InterruptedBackend(() -> {
+        EtcdClient interrupted = clientOn(new InterruptedBackend(() -> {
             if (pages.incrementAndGet() == 2) {
                 put("p/9999", "late");
             }
         }));
-        KeyValue.Listing listing = ServerFixture.await(interrupted.list("p/"));
+        EtcdClient.Listing listing = ServerFixture.await(interrupted.list("p/"));
         assertEquals(4, pages.get());
         assertEquals(2_500, listing.pairs().size());
         assertEquals(2, listing.revision());
-        assertEquals("p/1500", listing.pairs().get(1_500).key());
-        assertEquals(2_501, ServerFixture.await(store.list("")).pairs().size());
+        assertEquals("p/1500", listing.pairs().get(1_500).getKey().toStringUtf8());
+        assertEquals(2_501, ServerFixture.await(client.list("")).pairs().size());
     }
 
     @Test
     void restartsListingAfterCompaction() {
         fill(1_500);
         AtomicInteger pages = new AtomicInteger();
-        EtcdKeyValue interrupted = storeOn(new InterruptedBackend(() -> {
+        EtcdClient interrupted = clientOn(new InterruptedBackend(() -> {
             if (pages.incrementAndGet() == 2) {
                 put("p/9999", "late");
                 backend.store()
                         .compact(CompactionRequest.newBuilder().setRevision(3).build());
             }
         }));
-        KeyValue.Listing listing = ServerFixture.await(interrupted.list("p/"));
+        EtcdClient.Listing listing = ServerFixture.await(interrupted.list("p/"));
         assertEquals(3, listing.revision());
         assertEquals(1_501, listing.pairs().size());
     }
@@ -184,7 +190,7 @@ class EtcdKeyValueTest {
             }
         };
         assertEquals(
-                340, ServerFixture.await(storeOn(measured).list("p/")).pairs().size());
+                340, ServerFixture.await(clientOn(measured).list("p/")).pairs().size());
         assertTrue(received.stream().allMatch(bytes -> bytes <= 4 << 20), received::toString);
     }
 
@@ -206,7 +212,7 @@ class EtcdKeyValueTest {
                 return upstream.open(method, context, sink);
             }
         };
-        assertEquals(300, ServerFixture.await(storeOn(busy).list("p/")).pairs().size());
+        assertEquals(300, ServerFixture.await(clientOn(busy).list("p/")).pairs().size());
     }
 
     @Test
@@ -215,9 +221,9 @@ class EtcdKeyValueTest {
         put("a/1", "");
         put("a/2", "");
         put("a0", "");
-        assertEquals(2, ServerFixture.await(store.list("a/")).pairs().size());
-        assertEquals(0, ServerFixture.await(store.list("b")).pairs().size());
-        assertEquals(4, ServerFixture.await(store.list("")).pairs().size());
+        assertEquals(2, ServerFixture.await(client.list("a/")).pairs().size());
+        assertEquals(0, ServerFixture.await(client.list("b")).pairs().size());
+        assertEquals(4, ServerFixture.await(client.list("")).pairs().size());
     }
 
     @Test
@@ -228,9 +234,9 @@ class EtcdKeyValueTest {
         assertEquals(12, ServerFixture.await(store.renew(grant.leaseId())));
         assertEquals(
                 grant.leaseId(),
-                ServerFixture.await(store.list("k")).pairs().get(0).lease());
+                ServerFixture.await(client.list("k")).pairs().get(0).getLease());
         ServerFixture.await(store.revoke(grant.leaseId()));
-        assertEquals(0, ServerFixture.await(store.list("k")).pairs().size());
+        assertEquals(0, ServerFixture.await(client.list("k")).pairs().size());
         assertEquals(0, ServerFixture.await(store.renew(grant.leaseId())));
         ServerFixture.await(store.revoke(grant.leaseId()));
     }
@@ -257,7 +263,7 @@ class EtcdKeyValueTest {
         backend.hold(EtcdMethod.LEASE_KEEP_ALIVE);
         Future<Long> held = store.renew(lease);
         // The renewal gets no response, but it has been sent once the following call completes.
-        ServerFixture.await(store.list("k"));
+        ServerFixture.await(client.list("k"));
         backend.endStreams(EtcdError.NO_LEADER.exception());
         assertEquals(
                 14,
@@ -319,6 +325,50 @@ class EtcdKeyValueTest {
     }
 
     @Test
+    void watchOfAKeyIgnoresLongerKeys() {
+        Recorder recorder = new Recorder();
+        store.watchKey("w", 2, recorder);
+        put("w/1", "longer");
+        put("w", "own");
+        server.until("the change is delivered", () -> !recorder.received.isEmpty());
+        assertEquals("own", recorder.received.get(0).pair().value());
+    }
+
+    @Test
+    void mirrorNoticesThatTheNextEndpointHasAnotherHistory() {
+        MemoryBackend restored = new MemoryBackend();
+        EtcdClient direct = clientOn(restored);
+        Stream.of("w/b1", "w/b2", "w/b3").forEach(key -> ServerFixture.await(direct.put(key, "v")));
+        Endpoint first = ServerFixture.endpoint(server.serve(backend));
+        Endpoint second = ServerFixture.endpoint(server.serve(restored));
+        Upstream moving = new Upstream(server.vertx(), List.of(first), ClientOptions.DEFAULT, new Random(1));
+        server.closeLater(moving::close);
+        List<KeyValue.Change> received = new CopyOnWriteArrayList<>();
+        Promise<String> lost = Promise.promise();
+        KeyMirror.Listener listener = new KeyMirror.Listener() {
+            @Override
+            public void changed(long revision, List<KeyValue.Change> changes) {
+                received.addAll(changes);
+            }
+
+            @Override
+            public void lost(String reason) {
+                lost.complete(reason);
+            }
+        };
+        EventLoop loop = new VertxEventLoop(server.vertx());
+        loop.run(KeyMirror.ofChanges(loop, storeOn(moving), "w/", listener, 1)::start);
+        put("w/a", "v");
+        server.until("the change is delivered", () -> received.size() == 1);
+
+        moving.setMembers(List.of(first, second));
+        backend.endStreams(EtcdError.NO_LEADER.exception());
+
+        assertTrue(ServerFixture.await(lost.future()).contains("another history"));
+        assertEquals(1, received.size());
+    }
+
+    @Test
     void stopsDeliveryAfterClose() {
         Recorder recorder = new Recorder();
         KeyValue.Watch watch = recorder.watch("w/", 2);
@@ -327,7 +377,7 @@ class EtcdKeyValueTest {
         watch.close();
         server.until("the backend's stream is closed", () -> backend.openStreams.get() == 0);
         put("w/1", "w");
-        ServerFixture.await(store.list("w/"));
+        ServerFixture.await(client.list("w/"));
         assertEquals(1, recorder.received.size());
         assertEquals(0, recorder.breaks.get());
         assertEquals(1, backend.cancelled.get());
@@ -336,7 +386,7 @@ class EtcdKeyValueTest {
     @Test
     void completesFuturesOnCallersContext() {
         Context caller = server.run(Vertx::currentContext);
-        Context completed = server.call(() -> store.list("k").map(listing -> Vertx.currentContext()));
+        Context completed = server.call(() -> store.scan("k", false, page -> {}).map(scan -> Vertx.currentContext()));
         assertSame(caller, completed);
     }
 
@@ -374,9 +424,13 @@ class EtcdKeyValueTest {
     }
 
     private EtcdKeyValue storeOn(Backend any) {
-        EtcdClient client = new EtcdClient(server.vertx(), any);
-        server.closeLater(client::close);
-        return new EtcdKeyValue(client);
+        return new EtcdKeyValue(clientOn(any));
+    }
+
+    private EtcdClient clientOn(Backend any) {
+        EtcdClient created = new EtcdClient(server.vertx(), any);
+        server.closeLater(created::close);
+        return created;
     }
 
     private void put(String key, String value) {

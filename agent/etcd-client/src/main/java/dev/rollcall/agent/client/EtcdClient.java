@@ -10,11 +10,8 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeySource;
 import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseGrantResponse;
@@ -34,15 +31,11 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +52,6 @@ public final class EtcdClient implements Backend {
     private final Backend backend;
     private final Supplier<Future<Void>> connections;
     private final SharedKeepAlive keepAlive;
-    private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
     private SharedWatchStream watchStream;
     private volatile @Nullable BiConsumer<List<String>, Boolean> onMissingAgents;
 
@@ -128,22 +120,17 @@ public final class EtcdClient implements Backend {
 
     /** Reads all keys with a prefix, in pages at one revision. */
     public Future<Listing> list(String prefix) {
-        return onLoop(() -> list(prefix, false, 1));
-    }
-
-    /** Reads all keys with a prefix as one member has applied them. Works without a quorum; the data may be old. */
-    public Future<Listing> listSerializable(String prefix) {
-        return onLoop(() -> list(prefix, true, 1));
+        return onLoop(() -> list(prefix, 1));
     }
 
     /** Starts again at a newer revision if that of the first page is compacted meanwhile. */
-    private Future<Listing> list(String prefix, boolean serializable, int attempt) {
+    private Future<Listing> list(String prefix, int attempt) {
         List<KeyValue> pairs = new ArrayList<>();
         return new RangeScan(this, false)
-                .all(KeyRange.prefix(prefix), serializable, pairs::addAll)
+                .all(KeyRange.prefix(prefix), false, pairs::addAll)
                 .map(revision -> new Listing(revision, List.copyOf(pairs)))
                 .recover(cause -> attempt < MAX_LIST_ATTEMPTS && EtcdError.COMPACTED.matches(cause)
-                        ? list(prefix, serializable, attempt + 1)
+                        ? list(prefix, attempt + 1)
                         : Future.failedFuture(cause));
     }
 
@@ -167,17 +154,7 @@ public final class EtcdClient implements Backend {
                 .compose(response -> Requests.parseResponse(parser, response)));
     }
 
-    /**
-     * Grants a lease and renews it until it is closed. Its keys are deleted when it is closed or expires.
-     *
-     * @param ttl in whole seconds, at least one
-     */
-    public Future<Lease> lease(Duration ttl) {
-        return grant(Math.max(1, ttl.toSeconds()))
-                .map(granted -> new Lease(this, new VertxEventLoop(context), granted.getID(), granted.getTTL()));
-    }
-
-    /** Grants a lease that the caller renews. */
+    /** Grants a lease. */
     public Future<LeaseGrantResponse> grant(long ttlSeconds) {
         var request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds);
         return call(EtcdMethod.LEASE_GRANT, request.build(), LeaseGrantResponse.parser());
@@ -209,27 +186,21 @@ public final class EtcdClient implements Backend {
     }
 
     /**
-     * Watches a prefix from now on. Reconnects after an error and continues with the next revision, so that no event is
-     * missing or repeated.
-     */
-    public Watch watch(String prefix, Consumer<Event> listener) {
-        Watch watch = new Watch(new VertxEventLoop(context), new EtcdSource(this, KeyRange.prefix(prefix)), listener);
-        watches.add(watch);
-        watch.ended().onComplete(ended -> watches.remove(watch));
-        return watch;
-    }
-
-    /**
-     * Watches a prefix without reconnecting. All watches of a client share one stream.
+     * Watches a range. All watches of a client share one stream.
      *
      * @param fromRevision first revision; 0 for events from now on
-     * @return cancels the watch
      */
-    public Runnable watchOnce(String prefix, long fromRevision, WatchListener listener) {
-        return watchOnce(ClientWatchStream.request(KeyRange.prefix(prefix)), fromRevision, listener)::close;
+    public Watch watch(KeyRange range, long fromRevision, WatchListener listener) {
+        return watch(ClientWatchStream.request(range), fromRevision, listener);
     }
 
-    KeySource.Watch watchOnce(WatchCreateRequest.Builder keys, long fromRevision, WatchListener listener) {
+    /** Watches the keys of a lease; see {@link PrivateField#WATCHED_LEASE}. */
+    public Watch watchLease(long leaseId, long fromRevision, WatchListener listener) {
+        return watch(ClientWatchStream.request(PrivateField.WATCHED_LEASE, leaseId), fromRevision, listener);
+    }
+
+    private Watch watch(WatchCreateRequest.Builder keys, long fromRevision, WatchListener listener) {
+        keys.mergeUnknownFields(PrivateField.STORE_ID.with(1));
         ClientWatchStream watch = new ClientWatchStream(listener, fromRevision);
         if (onMissingAgents != null) {
             keys.mergeUnknownFields(PrivateField.AGENT_MISSING.with(1));
@@ -247,7 +218,7 @@ public final class EtcdClient implements Backend {
      * Asks for {@link PrivateField#ADMISSION}. The listener gets an empty list of events when it is granted. It has a stream of its own,
      * because older versions of etcd stop serving a stream after they have denied a watch.
      */
-    public KeySource.Watch askForAdmission(WatchListener listener) {
+    public Watch askForAdmission(WatchListener listener) {
         ClientWatchStream watch = new ClientWatchStream(listener, 1);
         CallContext withLeader = CallContext.internal(true, 0);
         context.runOnContext(v -> watch.begin(
@@ -270,8 +241,8 @@ public final class EtcdClient implements Backend {
         }
     }
 
-    private KeySource.Watch handleOf(ClientWatchStream watch) {
-        return new KeySource.Watch() {
+    private Watch handleOf(ClientWatchStream watch) {
+        return new Watch() {
             @Override
             public Future<Void> opened() {
                 return watch.created();
@@ -293,7 +264,6 @@ public final class EtcdClient implements Backend {
     public Future<Void> close() {
         return onLoop(() -> {
             keepAlive.close();
-            watches.forEach(Watch::close);
             watchStream.close();
             return connections.get();
         });
@@ -309,11 +279,6 @@ public final class EtcdClient implements Backend {
     @Override
     public StreamCall open(EtcdMethod method, CallContext call, StreamSink sink) {
         return backend.open(method, call, sink);
-    }
-
-    /** Returns the event loop of this client. */
-    public EventLoop loop() {
-        return new VertxEventLoop(context);
     }
 
     Vertx vertx() {

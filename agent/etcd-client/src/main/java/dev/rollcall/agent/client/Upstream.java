@@ -7,7 +7,6 @@ import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.common.store.CatchUp;
 import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -402,7 +401,7 @@ public final class Upstream implements Backend {
             this.call = call;
             long timeoutMs = options.timeoutMs(method, call);
             if (patient && call.isInternal() && call.timeoutMs() == 0) {
-                timeoutMs = Math.max(timeoutMs, CatchUp.CALL_TIMEOUT_MS);
+                timeoutMs = Math.max(timeoutMs, Crowd.CATCH_UP_TIMEOUT_MS);
             }
             this.deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         }

@@ -1,32 +1,20 @@
 package dev.rollcall.agent.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.api.rpc.MemoryBackend;
 import dev.rollcall.agent.api.rpc.ServerFixture;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.storage.api.CompactionRequest;
-import dev.rollcall.storage.api.EtcdError;
-import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import io.vertx.core.Future;
-import io.vertx.junit5.Checkpoint;
-import io.vertx.junit5.VertxExtension;
-import io.vertx.junit5.VertxTestContext;
-import java.time.Duration;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the client over a connection. */
 class EtcdClientTest {
@@ -44,25 +32,6 @@ class EtcdClientTest {
     @AfterEach
     void close() {
         server.close();
-    }
-
-    /** The example in the README of the client. */
-    @Test
-    @ExtendWith(VertxExtension.class)
-    void watchSeesPutsWithAndWithoutLease(VertxTestContext test) {
-        CountDownLatch events = test.checkpoint().asLatch(2);
-        Checkpoint read = test.checkpoint();
-        client.watch("config/", event -> events.countDown())
-                .opened()
-                .compose(opened -> client.put("config/color", "blue"))
-                .compose(done -> client.lease(Duration.ofSeconds(10)))
-                .compose(lease -> client.put("config/owner", "me", lease.id()))
-                .compose(done -> client.get("config/color"))
-                .onComplete(test.succeeding(pair -> {
-                    test.verify(() ->
-                            assertEquals("blue", pair.orElseThrow().getValue().toStringUtf8()));
-                    read.flag();
-                }));
     }
 
     @Test
@@ -95,89 +64,19 @@ class EtcdClientTest {
 
     @Test
     void deletesKeysWithTheirLease() {
-        Lease lease = ServerFixture.await(client.lease(Duration.ofSeconds(1)));
-        ServerFixture.await(client.put("k", "v", lease.id()));
-        server.until("the lease is renewed", () -> backend.executions(EtcdMethod.LEASE_KEEP_ALIVE) > 0);
-        assertFalse(lease.expired().isComplete());
-        ServerFixture.await(lease.close());
+        long lease = ServerFixture.await(client.grant(20)).getID();
+        ServerFixture.await(client.put("k", "v", lease));
+        assertEquals(20, ServerFixture.await(client.renew(lease)));
+        ServerFixture.await(client.revoke(lease));
         assertTrue(ServerFixture.await(client.get("k")).isEmpty());
-    }
-
-    @Test
-    void reportsExpiredLease() {
-        Lease lease = ServerFixture.await(client.lease(Duration.ofSeconds(1)));
-        ServerFixture.await(client.revoke(lease.id()));
-        ServerFixture.await(lease.expired());
-    }
-
-    @Test
-    void watchContinuesAfterReconnect() {
-        ServerFixture.await(client.put("w/old", "v"));
-        List<Event> events = new CopyOnWriteArrayList<>();
-        Watch watch = client.watch("w/", events::add);
-        ServerFixture.await(watch.opened());
-        for (int i = 0; i < 50; i++) {
-            ServerFixture.await(client.put("w/" + i, "v"));
-            if (i % 10 == 5) {
-                backend.endStreams(EtcdError.NO_LEADER.exception());
-            }
-        }
-        server.until("all events are delivered", () -> events.size() >= 50);
-        assertEquals(
-                IntStream.range(0, 50).mapToObj(i -> "w/" + i).toList(),
-                events.stream()
-                        .map(event -> event.getKv().getKey().toStringUtf8())
-                        .toList());
-        watch.close();
-        server.until("the stream is cancelled", () -> backend.cancelled.get() == 1);
-        assertTrue(watch.ended().succeeded());
-    }
-
-    @Test
-    void watchFailsIfItsRevisionIsCompacted() {
-        List<Event> events = new CopyOnWriteArrayList<>();
-        Watch watch = client.watch("w/", events::add);
-        ServerFixture.await(watch.opened());
-        ServerFixture.await(client.put("w/1", "v"));
-        server.until("the event is delivered", () -> events.size() == 1);
-        backend.fail(EtcdMethod.WATCH, EtcdError.NO_LEADER.exception());
-        backend.endStreams(EtcdError.NO_LEADER.exception());
-        ServerFixture.await(client.put("w/1", "w"));
-        ServerFixture.await(client.put("w/1", "x"));
-        backend.store().compact(CompactionRequest.newBuilder().setRevision(4).build());
-        backend.restore(EtcdMethod.WATCH);
-        EtcdException cause = server.error(watch::ended);
-        assertEquals(EtcdError.COMPACTED.text(), cause.text());
-    }
-
-    @Test
-    void watchFailsIfStoreHasAnotherHistory() {
-        MemoryBackend restored = new MemoryBackend();
-        EtcdClient direct = new EtcdClient(server.vertx(), restored);
-        for (String key : List.of("w/b1", "w/b2", "w/b3")) {
-            ServerFixture.await(direct.put(key, "v"));
-        }
-        Endpoint first = ServerFixture.endpoint(server.serve(backend));
-        Endpoint second = ServerFixture.endpoint(server.serve(restored));
-        Upstream upstream = new Upstream(server.vertx(), List.of(first), ClientOptions.DEFAULT, new Random(1));
-        server.closeLater(upstream::close);
-        List<Event> events = new CopyOnWriteArrayList<>();
-        Watch watch = new EtcdClient(server.vertx(), upstream).watch("w/", events::add);
-        ServerFixture.await(watch.opened());
-        ServerFixture.await(client.put("w/a", "v"));
-        server.until("the event is delivered", () -> events.size() == 1);
-        upstream.setMembers(List.of(first, second));
-        backend.endStreams(EtcdError.NO_LEADER.exception());
-        assertEquals(EtcdError.COMPACTED.text(), server.error(watch::ended).text());
-        assertEquals(1, events.size());
+        assertEquals(0, ServerFixture.await(client.renew(lease)));
     }
 
     @Test
     void watchesShareOneStream() {
         List<String> keys = new CopyOnWriteArrayList<>();
         List<Watch> watches = Stream.of("a", "b", "c")
-                .map(prefix -> client.watch(
-                        prefix, event -> keys.add(event.getKv().getKey().toStringUtf8())))
+                .map(prefix -> client.watch(KeyRange.prefix(prefix), 0, new ChangedKeys(keys)))
                 .toList();
         watches.forEach(watch -> ServerFixture.await(watch.opened()));
         watches.get(1).close();
@@ -202,5 +101,23 @@ class EtcdClientTest {
             return renewal.succeeded() || backend.executions(EtcdMethod.LEASE_KEEP_ALIVE) > 1;
         });
         ServerFixture.await(impatient.close());
+    }
+
+    /** Records the changed keys, and the end of the watch. */
+    private record ChangedKeys(List<String> keys) implements WatchListener {
+        @Override
+        public void events(long revision, List<Event> events) {
+            events.forEach(event -> keys.add(event.getKv().getKey().toStringUtf8()));
+        }
+
+        @Override
+        public void compacted(long compactRevision) {
+            keys.add("compacted");
+        }
+
+        @Override
+        public void closed(Throwable cause) {
+            keys.add("closed");
+        }
     }
 }

@@ -109,9 +109,10 @@ class RealEtcdIT {
             }
             assertTrue(ServerFixture.await(store.txn(List.of(), ops, List.of())).succeeded());
         }
-        KeyValue.Listing listing = ServerFixture.await(store.list("k/"));
-        assertEquals(1_200, listing.pairs().size());
-        assertEquals(grant.leaseId(), listing.pairs().get(0).lease());
+        List<KeyValue.Pair> listed = new CopyOnWriteArrayList<>();
+        KeyValue.Scan scan = ServerFixture.await(store.scan("k/", false, listed::addAll));
+        assertEquals(1_200, listed.size());
+        assertEquals(grant.leaseId(), listed.get(0).lease());
         assertFalse(ServerFixture.await(store.txn(
                         List.of(new KeyValue.Compare("k/1", 0)), List.of(new KeyValue.Delete("k/1")), List.of()))
                 .succeeded());
@@ -121,7 +122,7 @@ class RealEtcdIT {
         ServerFixture.await(store.revoke(grant.leaseId()));
         fixture.until("all changes are delivered", () -> recorder.changes.size() == 2_400);
         assertTrue(recorder.changes.get(2_399).deleted());
-        assertEquals(listing.revision() + 1, recorder.changes.get(2_399).pair().modRevision());
+        assertEquals(scan.revision() + 1, recorder.changes.get(2_399).pair().modRevision());
         assertEquals("127.0.0.1", upstream.localAddress());
     }
 
@@ -176,7 +177,7 @@ class RealEtcdIT {
         etcd.signal("CONT");
         AtomicBoolean available = new AtomicBoolean();
         fixture.until("the server responds again", () -> {
-            store.list("k").onSuccess(listing -> available.set(true));
+            store.scan("k", false, page -> {}).onSuccess(scan -> available.set(true));
             return available.get();
         });
     }

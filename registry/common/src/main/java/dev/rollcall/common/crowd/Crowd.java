@@ -6,6 +6,12 @@ package dev.rollcall.common.crowd;
  * @param agents an estimate; 0 if the store does not tell it, and at a voter
  */
 public record Crowd(long agents) {
+    /**
+     * Time limit of a call that an agent would have to repeat. It is a last resort: the connection notices a silent voter within
+     * seconds, and a voter ends the calls that it cannot serve.
+     */
+    public static final long CATCH_UP_TIMEOUT_MS = 60_000;
+
     public static final Crowd NONE = new Crowd(0);
 
     /** About the processor time in which the voters serve the return of one agent without a queue. */

@@ -1,4 +1,4 @@
-/** Follows keys and renews leases of a store with revisions, through any client of it, on an event loop with its timers. */
+/** The event loop, and the timers that both the registry and the etcd client use. */
 @NullMarked
 package dev.rollcall.common.store;
 

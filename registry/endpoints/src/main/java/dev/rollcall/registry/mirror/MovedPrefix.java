@@ -1,15 +1,17 @@
 package dev.rollcall.registry.mirror;
 
-import dev.rollcall.common.store.Pacing;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValue.Compare;
 import dev.rollcall.registry.port.KeyValue.Get;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.port.Pacing;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /**
@@ -36,18 +38,16 @@ public record MovedPrefix(KeyValue store, String shown, String stored) implement
         return prefix.substring(0, last) + (char) (prefix.charAt(last) + 1);
     }
 
+    private String show(String key) {
+        return key.startsWith(stored) ? shown + key.substring(stored.length()) : key;
+    }
+
     private Pair show(Pair pair) {
-        String key = pair.key().startsWith(stored) ? shown + pair.key().substring(stored.length()) : pair.key();
-        return new Pair(key, pair.value(), pair.createRevision(), pair.modRevision(), pair.lease());
+        return new Pair(show(pair.key()), pair.value(), pair.createRevision(), pair.modRevision(), pair.lease());
     }
 
     private List<Pair> show(List<Pair> pairs) {
         return pairs.stream().map(this::show).toList();
-    }
-
-    @Override
-    public Future<Listing> list(String prefix) {
-        return store.list(inStore(prefix)).map(all -> new Listing(all.revision(), show(all.pairs())));
     }
 
     @Override
@@ -80,7 +80,21 @@ public record MovedPrefix(KeyValue store, String shown, String stored) implement
 
     @Override
     public Watch watch(String prefix, long fromRevision, WatchHandler handler) {
-        return store.watch(inStore(prefix), fromRevision, new WatchHandler() {
+        return store.watch(inStore(prefix), fromRevision, shownTo(handler));
+    }
+
+    @Override
+    public Watch watchKey(String key, long fromRevision, WatchHandler handler) {
+        return store.watchKey(inStore(key), fromRevision, shownTo(handler));
+    }
+
+    @Override
+    public Watch watchLease(long leaseId, long fromRevision, WatchHandler handler) {
+        return store.watchLease(leaseId, fromRevision, shownTo(handler));
+    }
+
+    private WatchHandler shownTo(WatchHandler handler) {
+        return new WatchHandler() {
             @Override
             public void changes(long revision, List<Change> changes) {
                 Stream<Change> moved = changes.stream().map(one -> new Change(show(one.pair()), one.deleted()));
@@ -96,7 +110,7 @@ public record MovedPrefix(KeyValue store, String shown, String stored) implement
             public void closed(Throwable cause) {
                 handler.closed(cause);
             }
-        });
+        };
     }
 
     @Override
@@ -105,7 +119,23 @@ public record MovedPrefix(KeyValue store, String shown, String stored) implement
     }
 
     @Override
+    public Future<List<String>> leaseKeys(long leaseId) {
+        return store.leaseKeys(leaseId)
+                .map(keys -> keys.stream().map(this::show).toList());
+    }
+
+    @Override
+    public Future<LeaseState> leaseState(long leaseId) {
+        return store.leaseState(leaseId);
+    }
+
+    @Override
     public Future<Grant> grant(long ttlSeconds) {
+        return readOnly();
+    }
+
+    @Override
+    public Future<Grant> grantForClient(long ttlSeconds) {
         return readOnly();
     }
 
@@ -123,6 +153,14 @@ public record MovedPrefix(KeyValue store, String shown, String stored) implement
     public Pacing pacing() {
         return store.pacing();
     }
+
+    /** Never calls the listener. A store has only one, which belongs to the reader of its own keys. */
+    @Override
+    public void onConfirmed(LongConsumer listener) {}
+
+    /** Never calls the listener, like {@link #onConfirmed}. */
+    @Override
+    public void onMissingAgents(BiConsumer<List<String>, Boolean> listener) {}
 
     private static <T> Future<T> readOnly() {
         return Future.failedFuture("this view of the store is read-only");

@@ -1,4 +1,4 @@
-/** Connects mirrors of keys and renewals of leases to the port and the loop of the registry. */
+/** Follows keys and renews leases of the store, at the pace that its voters set. */
 @NullMarked
 package dev.rollcall.registry.mirror;
 

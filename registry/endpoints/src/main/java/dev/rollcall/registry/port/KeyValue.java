@@ -1,7 +1,5 @@
 package dev.rollcall.registry.port;
 
-import dev.rollcall.common.store.Pacing;
-import dev.rollcall.net.GrpcStatus;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -9,15 +7,10 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * The operations of a replicated key-value store that discovery needs. All are linearizable except {@link #listStale}.
+ * The operations of a replicated key-value store that discovery needs. Reads are linearizable unless they ask otherwise.
  * Methods may be called from any thread. Futures complete on the caller's Vert.x context if there is one.
  *
  * <p>If a future fails, the outcome is unknown, unless it is a {@link KeyValueException} whose code says otherwise.
- *
- * <p>{@link #listStale}, {@link #range} and {@link #leaseExists} are optional, and fail with code 12 (UNIMPLEMENTED) by
- * default. Without the first, the endpoint table stays empty until the store has a quorum. Only the history of
- * instances needs the other two. {@link #sample} is optional too: without it, all instances are listed again whenever
- * their watch ends. So is {@link #leaseKeys}: without it, a record that could not be deleted lasts until the agent stops.
  */
 public interface KeyValue {
 
@@ -28,16 +21,6 @@ public interface KeyValue {
      * @param lease id of the attached lease, 0 for none
      */
     record Pair(String key, String value, long createRevision, long modRevision, long lease) {}
-
-    /** All pairs with a prefix, at one revision. */
-    record Listing(long revision, List<Pair> pairs) {}
-
-    /**
-     * All pairs with a prefix, as one member has applied them.
-     *
-     * @param ageMs upper bound of the time since that member last had every acknowledged write
-     */
-    record StaleListing(Listing listing, long ageMs) {}
 
     /**
      * A range of keys to read. Has no descending order, because etcd reads the complete range before it sorts.
@@ -63,7 +46,7 @@ public interface KeyValue {
      * End of a {@link #scan}.
      *
      * @param revision store revision at which the pairs were read
-     * @param ageMs as in {@link StaleListing}; 0 if the scan was linearizable
+     * @param ageMs upper bound of the time since the member last had every acknowledged write; 0 if the scan was linearizable
      */
     record Scan(long revision, long ageMs) {}
 
@@ -142,55 +125,32 @@ public interface KeyValue {
         void close();
 
         /** Completes when the store has accepted the watch. */
-        default Future<Void> opened() {
-            return Future.succeededFuture();
-        }
+        Future<Void> opened();
 
         /** Closes a watch that misses changes. Other watches on the same stream end, so that they are opened again. */
-        default void abort() {
-            close();
-        }
-    }
-
-    /** Lists a prefix. */
-    Future<Listing> list(String prefix);
-
-    /**
-     * Lists a prefix from one member's applied state; works without a quorum. Fails if the member cannot tell how old
-     * its data is, because it may never have received any.
-     */
-    default Future<StaleListing> listStale(String prefix) {
-        return unimplemented("listStale");
+        void abort();
     }
 
     /**
      * Lists a prefix in pages, so that it need not fit into memory. A value that is too large to receive may be empty.
      *
-     * @param stale whether to read like {@link #listStale}
+     * @param stale whether to read one member's applied state, which works without a quorum. Fails if the member cannot tell how old
+     *     its data is, because it may never have received any
      * @param pages receives the pages in order, before the future completes; an exception from it fails the list
      */
-    default Future<Scan> scan(String prefix, boolean stale, Consumer<List<Pair>> pages) {
-        return (stale ? listStale(prefix) : list(prefix).map(listing -> new StaleListing(listing, 0))).map(all -> {
-            pages.accept(all.listing().pairs());
-            return new Scan(all.listing().revision(), all.ageMs());
-        });
-    }
+    Future<Scan> scan(String prefix, boolean stale, Consumer<List<Pair>> pages);
 
     /**
      * Counts the keys of a range, and reads those that were last changed at {@code minModRevision} or later. Shows
      * whether the store still has the history that the caller knows. Fails like {@link #range}.
      */
-    default Future<Sample> sample(Range range, long minModRevision) {
-        return unimplemented("sample");
-    }
+    Future<Sample> sample(Range range, long minModRevision);
 
     /**
      * Reads a range of keys. Fails with a {@link KeyValueException} for which {@link KeyValueException#isCompacted} is
      * true if its revision is no longer available.
      */
-    default Future<Page> range(Range range) {
-        return unimplemented("range");
-    }
+    Future<Page> range(Range range);
 
     /**
      * Runs a transaction: the {@code success} operations if all compares are true, otherwise the {@code failure}
@@ -202,9 +162,7 @@ public interface KeyValue {
     Future<Grant> grant(long ttlSeconds);
 
     /** Like {@link #grant}, for a lease that any agent may renew, so that the end of this one says nothing about its holder. */
-    default Future<Grant> grantForClient(long ttlSeconds) {
-        return grant(ttlSeconds);
-    }
+    Future<Grant> grantForClient(long ttlSeconds);
 
     /**
      * Renews a lease and returns its TTL in seconds, or 0 if it is unknown or expired. All renewals of an agent share
@@ -213,51 +171,43 @@ public interface KeyValue {
     Future<Long> renew(long leaseId);
 
     /** Whether a lease exists. Does not renew it. */
-    default Future<Boolean> leaseExists(long leaseId) {
-        return unimplemented("leaseExists");
-    }
+    Future<Boolean> leaseExists(long leaseId);
 
     /** Returns the keys that are attached to a lease; none if it does not exist. */
-    default Future<List<String>> leaseKeys(long leaseId) {
-        return unimplemented("leaseKeys");
-    }
+    Future<List<String>> leaseKeys(long leaseId);
 
     /** Revokes a lease and deletes its keys. Succeeds if the lease is unknown. */
     Future<Void> revoke(long leaseId);
 
-    /** Watches a prefix, starting with the changes of {@code fromRevision}. */
+    /**
+     * Watches a prefix. The watch does not reconnect.
+     *
+     * @param fromRevision first revision; 0 for changes from now on, which begin with an empty list of changes
+     */
     Watch watch(String prefix, long fromRevision, WatchHandler handler);
 
-    /** Optional, together with {@link #watchLease}. Without them, an agent watches the keys of each of its instances. */
-    default Future<LeaseState> leaseState(long leaseId) {
-        return unimplemented("leaseState");
-    }
+    /** Like {@link #watch}, for a single key. */
+    Watch watchKey(String key, long fromRevision, WatchHandler handler);
+
+    /** Reads the state of a lease. Fails with UNIMPLEMENTED if the store is etcd, which cannot watch a lease. */
+    Future<LeaseState> leaseState(long leaseId);
 
     /** Watches the changes of keys that have this lease before or after the change. Called only after {@link #leaseState} has succeeded. */
-    default Watch watchLease(long leaseId, long fromRevision, WatchHandler handler) {
-        throw new UnsupportedOperationException(getClass().getName() + " implements leaseState, but not watchLease");
-    }
+    Watch watchLease(long leaseId, long fromRevision, WatchHandler handler);
 
     /** Returns when this client may catch up, and how many others there are. */
-    default Pacing pacing() {
-        return Pacing.NONE;
-    }
+    Pacing pacing();
 
     /**
      * Sets the listener of other calls which show that the store is current, and so can replace a probe.
      *
      * @param listener receives the milliseconds since the call began
      */
-    default void onConfirmed(LongConsumer listener) {}
+    void onConfirmed(LongConsumer listener);
 
     /**
      * Sets the listener of the store's notices about agents. It gets keys of instances that this client watches, and whether their agent is
      * missing or has returned. Call it before the first watch. A store without such notices never calls it.
      */
-    default void onMissingAgents(BiConsumer<List<String>, Boolean> listener) {}
-
-    private <T> Future<T> unimplemented(String method) {
-        return Future.failedFuture(new KeyValueException(
-                GrpcStatus.UNIMPLEMENTED, getClass().getName() + " does not implement KeyValue." + method));
-    }
+    void onMissingAgents(BiConsumer<List<String>, Boolean> listener);
 }

@@ -54,7 +54,7 @@ public final class KeyValueException extends RuntimeException {
                         && (error.code == GrpcStatus.UNAVAILABLE || error.code == GrpcStatus.DEADLINE_EXCEEDED));
     }
 
-    /** Whether the store does not implement an optional method. */
+    /** Whether the store is etcd, and the call needs one of our additions to its API. */
     public boolean isUnimplemented() {
         return code == GrpcStatus.UNIMPLEMENTED;
     }

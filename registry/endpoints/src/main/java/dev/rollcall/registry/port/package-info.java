@@ -1,4 +1,4 @@
-/** Interfaces that the embedding application implements: the key-value store and host name resolution. */
+/** What the registry needs from its agent: the key-value store and host name resolution. */
 @NullMarked
 package dev.rollcall.registry.port;
 

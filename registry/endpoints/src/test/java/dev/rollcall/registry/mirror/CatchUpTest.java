@@ -6,15 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.common.store.CatchUp;
-import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.common.store.NotAdmittedException;
-import dev.rollcall.common.store.Pacing;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.ManualLoop;
-import dev.rollcall.registry.port.KeyValue.Change;
 import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.registry.port.Pacing;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
@@ -33,7 +29,7 @@ class CatchUpTest implements CatchUp.Store {
     private final ManualLoop loop = new ManualLoop(VERTX, 0, new Random(1));
     private final InMemoryKeyValue store = new InMemoryKeyValue(VERTX, () -> loop::run);
     private final CatchUp catchUp = new CatchUp(loop, this);
-    private final List<KeyMirror<Change>> mirrors = new ArrayList<>();
+    private final List<KeyMirror> mirrors = new ArrayList<>();
     private final List<CatchUp.Answers> requests = new ArrayList<>();
     private int places;
     private int lists;
@@ -143,11 +139,8 @@ class CatchUpTest implements CatchUp.Store {
     }
 
     private void startMirror(int number) {
-        KeyMirror<Change> mirror = KeyMirror.ofKeys(
-                loop,
-                StoreSource.ofKeys(store, List.of("k" + number)),
-                (revision, changes) -> {},
-                (revision, keys) -> lists++);
+        KeyMirror mirror = KeyMirror.ofKeys(
+                loop, store, List.of("k" + number), (revision, changes) -> {}, (revision, keys) -> lists++);
         mirrors.add(mirror);
         mirror.start();
     }

@@ -4,16 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.common.store.LeaseKeeper;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.ManualLoop;
-import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
 import io.vertx.core.Vertx;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -32,8 +27,7 @@ class KeyMirrorTest {
     private final ManualLoop loop = new ManualLoop(VERTX, 0, new Random(1));
     private final InMemoryKeyValue store = new InMemoryKeyValue(VERTX, () -> Runnable::run);
     private final Content content = new Content();
-    private final KeyMirror<Change> mirror =
-            KeyMirror.ofRange(loop, StoreSource.ofPrefix(store, "k/"), content, content::load);
+    private final KeyMirror mirror = KeyMirror.ofRange(loop, store, "k/", content, content::load);
 
     @AfterAll
     static void close() {
@@ -85,8 +79,7 @@ class KeyMirrorTest {
     void partNoticesRestoreDuringAPauseBetweenListAndWatch() {
         Runnable backup = store.backup();
         store.put("k/a", "lost");
-        KeyMirror.ofPart(loop, StoreSource.ofPrefix(store, "k/"), content, content::load)
-                .start();
+        KeyMirror.ofPart(loop, store, "k/", content, content::load).start();
         loop.pause(3_000);
         store.restore(backup);
         store.put("k/b", "new");
@@ -101,8 +94,7 @@ class KeyMirrorTest {
         fill(10);
         Runnable backup = store.backup();
         store.delete("k/0");
-        KeyMirror.ofPart(loop, StoreSource.ofPrefix(store, "k/"), content, content::load)
-                .start();
+        KeyMirror.ofPart(loop, store, "k/", content, content::load).start();
         loop.advance(1_000);
         store.restore(backup);
         store.delete("k/1");
@@ -130,34 +122,13 @@ class KeyMirrorTest {
         store.identified();
         Runnable backup = store.backup();
         store.put("other", "x");
-        KeyMirror.ofChanges(loop, StoreSource.ofPrefix(store, "k/"), content, store.revision())
-                .start();
+        KeyMirror.ofChanges(loop, store, "k/", content, store.revision()).start();
         loop.advance(1);
         store.restore(backup);
         store.put("k/a", "missed");
         loop.advance(1_000);
         assertEquals(1, content.losses);
         assertEquals(0, store.openWatches());
-    }
-
-    @Test
-    void listsAgainAfterEachLostWatchIfTheStoreHasOnlyTheMethodsOfTheReleases() {
-        KeyValue released = (KeyValue) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {KeyValue.class},
-                (proxy, method, arguments) -> method.isDefault()
-                        ? InvocationHandler.invokeDefault(proxy, method, arguments)
-                        : method.invoke(store, arguments));
-        Runnable backup = store.backup();
-        store.put("k/a", "lost");
-        KeyMirror.ofRange(loop, StoreSource.ofPrefix(released, "k/"), content, content::load)
-                .start();
-        loop.advance(60_000);
-        store.restore(backup);
-        store.put("k/b", "new");
-        loop.advance(60_000);
-        assertEquals(Map.of("k/b", "new"), content.values);
-        assertEquals(2, store.listings());
     }
 
     @Test
@@ -242,14 +213,14 @@ class KeyMirrorTest {
         }
     }
 
-    private static final class Content implements KeyMirror.Listener<Change> {
+    private static final class Content implements KeyMirror.Listener {
         final Map<String, String> values = new TreeMap<>();
         final List<String> events = new ArrayList<>();
         int losses;
 
-        KeyMirror.Load<Change> load() {
+        KeyMirror.Load load() {
             List<Change> listed = new ArrayList<>();
-            return new KeyMirror.Load<>() {
+            return new KeyMirror.Load() {
                 @Override
                 public void add(List<Change> page) {
                     listed.addAll(page);

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.table;
 
-import dev.rollcall.registry.port.KeyValue.Listing;
+import dev.rollcall.registry.fixture.InMemoryKeyValue.Listing;
 import dev.rollcall.registry.table.records.ListLoad;
 import java.util.Set;
 

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.fixture.InMemoryKeyValue.Listing;
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Listing;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.table.corrections.MassLossProtection;
 import java.util.ArrayList;

@@ -2,12 +2,12 @@ package dev.rollcall.registry.table;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.rollcall.registry.fixture.InMemoryKeyValue.Listing;
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Listing;
 import dev.rollcall.registry.port.KeyValue.Pair;
 import dev.rollcall.registry.table.corrections.MassLossProtection;
 import java.util.Arrays;

@@ -2,6 +2,8 @@ package dev.rollcall.agent.process.limits;
 
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.WatchListener;
 import dev.rollcall.agent.process.Store;
 import dev.rollcall.agent.process.TestCluster;
 import dev.rollcall.registry.fixture.Await;
@@ -10,6 +12,7 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.DeleteRangeResponse;
+import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.MoveLeaderRequest;
 import dev.rollcall.storage.api.MoveLeaderResponse;
 import dev.rollcall.storage.api.StatusRequest;
@@ -79,9 +82,21 @@ final class Churn implements AutoCloseable {
         }
     }
 
+    /** The listener of a watch that only has to exist. */
+    private static final WatchListener UNREAD = new WatchListener() {
+        @Override
+        public void events(long revision, List<Event> events) {}
+
+        @Override
+        public void compacted(long compactRevision) {}
+
+        @Override
+        public void closed(Throwable cause) {}
+    };
+
     /** Writes a key and records, of which some expire with their lease. */
     private Future<?> write(EtcdClient store, String name) {
-        store.watch("keys/" + name, event -> {});
+        store.watch(KeyRange.prefix(Store.bytes("keys/" + name)), 0, UNREAD);
         return store.grant(2).compose(lease -> {
             TxnRequest.Builder txn = TxnRequest.newBuilder();
             for (int i = 0; i < RECORDS; i++) {

@@ -1,13 +1,11 @@
 package dev.rollcall.registry.table.corrections;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Change;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -29,7 +27,7 @@ public final class SuspectKeeper {
     private final TakenAddresses takenAddresses;
 
     /** In a table of single services, these follow the key of {@link LossConfirmation} of each service with suspects. */
-    private final Map<String, KeyMirror<Change>> confirmations = new HashMap<>();
+    private final Map<String, KeyMirror> confirmations = new HashMap<>();
 
     private boolean expiryScheduled;
     private boolean closed;
@@ -113,13 +111,13 @@ public final class SuspectKeeper {
     }
 
     private void awaitConfirmation(String service, long lostAt) {
-        KeyMirror.Listener<Change> listener = (revision, keys) -> {
+        KeyMirror.Listener listener = (revision, keys) -> {
             if (keys.stream().anyMatch(key -> !key.deleted() && key.pair().modRevision() > lostAt)) {
                 confirmed(service);
             }
         };
-        StoreSource key = StoreSource.ofKeys(store, List.of(InstanceRecord.INSTANCES + service));
-        KeyMirror<Change> mirror = KeyMirror.ofKeys(loop, key, listener, listener::changed);
+        KeyMirror mirror =
+                KeyMirror.ofKeys(loop, store, List.of(InstanceRecord.INSTANCES + service), listener, listener::changed);
         confirmations.put(service, mirror);
         mirror.start();
     }

@@ -1,8 +1,7 @@
 package dev.rollcall.registry.table.corrections;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
@@ -16,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Removes the suspects of a table of single services whose address belongs to a service that the table does not hold. While there are
  * suspects, it lists and watches all records, and keeps none. Confined to the table's loop.
  */
-final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load<Change> {
+final class TakenAddresses implements KeyMirror.Listener, KeyMirror.Load {
     /** A store cannot send the whole registry to each of many agents, so these skip the list and watch only this many changes. */
     private static final int MAX_CHANGES_AMONG_MANY = 2_000;
     /** An agent that returns writes all its instances at one address within this time. */
@@ -30,7 +29,7 @@ final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load
     private final EventLoop loop;
     private final MassLossProtection protection;
 
-    private @Nullable KeyMirror<Change> mirror;
+    private @Nullable KeyMirror mirror;
     /** The revision at which the suspects appeared that no list has covered yet; 0 if there are none. */
     private long unlistedRevision;
 
@@ -68,10 +67,9 @@ final class TakenAddresses implements KeyMirror.Listener<Change>, KeyMirror.Load
         listing = store.pacing().crowd().isSmall();
         listedNanos = loop.nanoTime();
         remainingChanges = listing ? Long.MAX_VALUE : MAX_CHANGES_AMONG_MANY;
-        StoreSource source = StoreSource.ofPrefix(store, InstanceRecord.INSTANCES);
         mirror = listing
-                ? KeyMirror.ofRange(loop, source, this, () -> this)
-                : KeyMirror.ofChanges(loop, source, this, lossRevision);
+                ? KeyMirror.ofRange(loop, store, InstanceRecord.INSTANCES, this, () -> this)
+                : KeyMirror.ofChanges(loop, store, InstanceRecord.INSTANCES, this, lossRevision);
         mirror.start();
     }
 

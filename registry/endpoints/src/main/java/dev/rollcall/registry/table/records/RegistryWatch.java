@@ -1,8 +1,7 @@
 package dev.rollcall.registry.table.records;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Watches all instances without holding any, for a table of single services that needs to know when anything changes, or which
  * names exist. The names are a Bloom filter, so that their memory is fixed. Confined to its loop.
  */
-final class RegistryWatch implements KeyMirror.Listener<Change> {
+final class RegistryWatch implements KeyMirror.Listener {
     /** With 50,000 services, one of 1,000 other names seems to exist. */
     private static final int BITS = 1 << 20;
 
@@ -29,7 +28,7 @@ final class RegistryWatch implements KeyMirror.Listener<Change> {
     private final EventLoop loop;
     private final KeyValue store;
     private final Consumer<String> onChange;
-    private final KeyMirror<Change> mirror;
+    private final KeyMirror mirror;
     private final Promise<Void> opened = Promise.promise();
     /** Differs between agents, so that no name passes the filters of all. */
     private final long seed;
@@ -46,7 +45,7 @@ final class RegistryWatch implements KeyMirror.Listener<Change> {
         this.store = store;
         this.onChange = onChange;
         this.seed = loop.random().nextLong();
-        this.mirror = KeyMirror.ofChanges(loop, StoreSource.ofPrefix(store, InstanceRecord.INSTANCES), this, 0);
+        this.mirror = KeyMirror.ofChanges(loop, store, InstanceRecord.INSTANCES, this, 0);
         mirror.start();
     }
 

@@ -1,9 +1,8 @@
 package dev.rollcall.registry.table.records;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.HistoryLostException;
-import dev.rollcall.common.store.KeyMirror;
-import dev.rollcall.registry.mirror.StoreSource;
+import dev.rollcall.registry.mirror.HistoryLostException;
+import dev.rollcall.registry.mirror.KeyMirror;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.port.KeyValue;
@@ -39,7 +38,7 @@ final class TableFeed implements ListAge {
     private final KeyValue store;
     private final StoredLists lists;
     private final Sink sink;
-    private final KeyMirror<Change> mirror;
+    private final KeyMirror mirror;
     private final @Nullable String service;
     private final String prefix;
     /** Whether the model had confirmed content before this feed. */
@@ -97,10 +96,9 @@ final class TableFeed implements ListAge {
         this.continued = earlier.isConfirmed();
         this.staleAtNanos = earlier.currentNanos();
         this.noStaleListUntilNanos = loop.nanoTime();
-        StoreSource source = StoreSource.ofPrefix(store, prefix);
         this.mirror = service == null
-                ? KeyMirror.ofRange(loop, source, new Changes(), Load::new)
-                : KeyMirror.ofPart(loop, source, new Changes(), Load::new);
+                ? KeyMirror.ofRange(loop, store, prefix, new Changes(), Load::new)
+                : KeyMirror.ofPart(loop, store, prefix, new Changes(), Load::new);
     }
 
     @Override
@@ -247,7 +245,7 @@ final class TableFeed implements ListAge {
         sink.replaced(changed, first);
     }
 
-    private final class Load implements KeyMirror.Load<Change> {
+    private final class Load implements KeyMirror.Load {
         private final ListLoad load = lists.load(service, false);
 
         Load() {
@@ -270,7 +268,7 @@ final class TableFeed implements ListAge {
         }
     }
 
-    private final class Changes implements KeyMirror.Listener<Change> {
+    private final class Changes implements KeyMirror.Listener {
         @Override
         public void changed(long through, List<Change> changes) {
             if (through > revision) {

@@ -6,7 +6,6 @@ import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.HashSet;
@@ -203,7 +202,7 @@ public final class TableScope {
             if (closed) {
                 return;
             }
-            if (counted.failed() && !(counted.cause() instanceof KeyValueException e && e.isUnimplemented())) {
+            if (counted.failed()) {
                 age = new ListAge.Fixed(false, age.currentNanos(), counted.cause());
                 loop.after(countRetries.nextDelayMs(), this::countFirst);
             } else if (mayFit() || !isOnDemand()) {

@@ -10,19 +10,23 @@ import dev.rollcall.agent.api.rpc.ServerFixture;
 import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.client.AuthenticatedBackend;
 import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.Watch;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.config.flags.ConfigLoader;
+import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.member.api.MemberConfig;
 import dev.rollcall.agent.member.etcd.FakeMember;
 import dev.rollcall.agent.member.etcd.MemberBackend;
 import dev.rollcall.agent.member.etcd.common.EtcdLimits;
-import dev.rollcall.storage.api.Event;
+import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.common.store.VertxEventLoop;
+import dev.rollcall.registry.mirror.KeyMirror;
+import dev.rollcall.registry.port.KeyValue;
 import io.etcd.jetcd.Auth;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.auth.Permission;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -131,18 +135,30 @@ class AuthClientsTest {
     @Test
     void watchesContinueAfterTheirTokenHasEndedOrOneIsDenied() throws Exception {
         EtcdClient alice = new EtcdClient(server.vertx(), new AuthenticatedBackend(backend, "alice", "alice password"));
-        List<Event> events = new CopyOnWriteArrayList<>();
-        await(alice.watch("a1", events::add).opened());
+        List<KeyValue.Change> events = new CopyOnWriteArrayList<>();
+        await(follow(alice, "a1", events));
         try (Client root = login("root", "root password")) {
             get(root.getAuthClient().userChangePassword(bytes("alice"), bytes("alice password")));
         }
-        Watch denied = alice.watch("b", events::add);
-        await(alice.watch("a2", events::add).opened());
+        Future<Void> denied = follow(alice, "b", events);
+        await(follow(alice, "a2", events));
         await(alice.put("a1", "v"));
         await(alice.put("a2", "v"));
         server.until("both watches deliver", () -> events.size() == 2);
-        assertFalse(denied.opened().isComplete());
+        assertFalse(denied.isComplete());
         await(alice.close());
+    }
+
+    /** Starts a mirror of a prefix. The future completes when its first watch delivers. */
+    private Future<Void> follow(EtcdClient client, String prefix, List<KeyValue.Change> events) {
+        Promise<Void> opened = Promise.promise();
+        KeyMirror.Listener listener = (revision, changes) -> {
+            opened.tryComplete();
+            events.addAll(changes);
+        };
+        EventLoop loop = new VertxEventLoop(server.vertx());
+        loop.run(KeyMirror.ofChanges(loop, new EtcdKeyValue(client), prefix, listener, 0)::start);
+        return opened.future();
     }
 
     /** The file gets the new password first, and the store later. */

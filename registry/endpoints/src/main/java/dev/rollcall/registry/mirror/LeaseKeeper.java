@@ -1,5 +1,6 @@
-package dev.rollcall.common.store;
+package dev.rollcall.registry.mirror;
 
+import dev.rollcall.common.store.EventLoop;
 import io.vertx.core.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;

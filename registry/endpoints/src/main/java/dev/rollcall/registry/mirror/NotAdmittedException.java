@@ -1,4 +1,4 @@
-package dev.rollcall.common.store;
+package dev.rollcall.registry.mirror;
 
 /** The voter works, but this agent still waits in its queue. */
 public final class NotAdmittedException extends RuntimeException {

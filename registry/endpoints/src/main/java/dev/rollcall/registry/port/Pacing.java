@@ -1,12 +1,13 @@
-package dev.rollcall.common.store;
+package dev.rollcall.registry.port;
 
 import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.common.store.EventLoop;
 import io.vertx.core.Future;
 import java.util.function.Consumer;
 
 /**
  * Decides when a client of the store may catch up: list, resume its watches, and register. The defaults let it do so at once, and
- * {@link CatchUp} asks a voter. Thread-safe.
+ * {@code CatchUp} asks a voter. Thread-safe.
  */
 public interface Pacing {
     Pacing NONE = new Pacing() {};

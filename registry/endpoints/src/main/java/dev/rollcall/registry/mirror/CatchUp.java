@@ -1,8 +1,10 @@
-package dev.rollcall.common.store;
+package dev.rollcall.registry.mirror;
 
 import dev.rollcall.common.crowd.AdmissionQueue;
 import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.net.Backoff;
+import dev.rollcall.registry.port.Pacing;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -18,9 +20,6 @@ import org.jspecify.annotations.Nullable;
  * <p>With a store that has no queue, the work starts as soon as the store responds. Thread-safe; its state belongs to one loop.
  */
 public final class CatchUp implements Pacing {
-    /** A last resort. The connection notices a silent voter within seconds, and a voter ends the calls that it cannot serve. */
-    public static final long CALL_TIMEOUT_MS = 60_000;
-
     /** A shorter wait is not reported as a failure. */
     private static final long REPORT_AFTER_MS = 2_000;
 
@@ -127,7 +126,7 @@ public final class CatchUp implements Pacing {
 
     @Override
     public long timeoutMs(long usualMs) {
-        return CALL_TIMEOUT_MS;
+        return Crowd.CATCH_UP_TIMEOUT_MS;
     }
 
     @Override

@@ -1,14 +1,15 @@
-package dev.rollcall.common.store;
+package dev.rollcall.registry.mirror;
 
-import dev.rollcall.common.store.KeySource.Query;
-import dev.rollcall.common.store.KeySource.Sample;
-import dev.rollcall.common.store.KeySource.Version;
+import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.port.KeyValue.Sample;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a mirror remembers of its keys to recognize their history: their number, and the versions of the most recently
@@ -20,6 +21,9 @@ final class Fingerprint {
     /** Limit of the keys and values that the store returns for a comparison. */
     private static final int MAX_BYTES = 128 << 10;
 
+    /** In place of an expected number of keys. */
+    private static final long ANY = -1;
+
     private final int maxKeys;
     private final Map<String, Version> byKey = new HashMap<>();
     private final TreeSet<Version> byAge =
@@ -28,12 +32,39 @@ final class Fingerprint {
     private long keys;
     private long bytes;
 
+    /** What identifies a change, without its value. */
+    record Version(String key, long createRevision, long modRevision, long lease, int valueHash, int valueBytes) {
+        static Version of(Pair pair) {
+            String value = pair.value();
+            return new Version(
+                    pair.key(),
+                    pair.createRevision(),
+                    pair.modRevision(),
+                    pair.lease(),
+                    value.hashCode(),
+                    value.length());
+        }
+
+        long bytes() {
+            return (long) key.length() + valueBytes;
+        }
+    }
+
+    /**
+     * Asks for the recently changed keys.
+     *
+     * @param key the only key to read, empty for any one; null for all keys of the mirror
+     * @param revision store revision to read at, 0 for the current one
+     * @param minModRevision keys that were last changed before this revision are only counted
+     * @param limit maximum number of keys to return
+     */
+    record Query(@Nullable String key, long revision, long minModRevision, int limit) {}
+
     /** A query, and the response of a store with the same history. */
     record Expectation(Query query, long keys, Set<Version> changed) {
         boolean isMetBy(Sample sample) {
-            return sample.keys() == Sample.UNKNOWN
-                    || ((keys == Sample.UNKNOWN || keys == sample.keys())
-                            && changed.equals(Set.copyOf(sample.changed())));
+            return (keys == ANY || keys == sample.keys())
+                    && changed.equals(sample.pairs().stream().map(Version::of).collect(Collectors.toSet()));
         }
     }
 
@@ -53,17 +84,18 @@ final class Fingerprint {
     }
 
     /** Adds a key of a list. */
-    void listed(Version version) {
+    void listed(Pair pair) {
         keys++;
-        put(version);
+        put(Version.of(pair));
     }
 
-    void changed(Version version) {
+    void changed(Change change) {
+        Version version = Version.of(change.pair());
         Version previous = byKey.get(version.key());
         if (previous != null) {
             remove(previous);
         }
-        if (version.isDeletion()) {
+        if (change.deleted()) {
             keys--;
         } else {
             keys += version.createRevision() == version.modRevision() ? 1 : 0;
@@ -121,6 +153,6 @@ final class Fingerprint {
 
     /** Expects only that the store has this revision. */
     static Expectation ofNoKey(long revision) {
-        return new Expectation(new Query("", revision, Long.MAX_VALUE, 1), Sample.UNKNOWN, Set.of());
+        return new Expectation(new Query("", revision, Long.MAX_VALUE, 1), ANY, Set.of());
     }
 }

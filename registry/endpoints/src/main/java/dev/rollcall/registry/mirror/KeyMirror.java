@@ -1,17 +1,31 @@
-package dev.rollcall.common.store;
+package dev.rollcall.registry.mirror;
 
-import dev.rollcall.common.store.Fingerprint.Expectation;
-import dev.rollcall.common.store.KeySource.Sample;
+import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.net.Backoff;
+import dev.rollcall.registry.mirror.Fingerprint.Expectation;
+import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.registry.port.KeyValue.Get;
+import dev.rollcall.registry.port.KeyValue.LeaseState;
+import dev.rollcall.registry.port.KeyValue.Op;
+import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.registry.port.KeyValue.Sample;
+import dev.rollcall.registry.port.KeyValue.TxnResult;
+import dev.rollcall.registry.port.KeyValue.Watch;
+import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.registry.port.Pacing;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -23,11 +37,9 @@ import org.jspecify.annotations.Nullable;
  * watch is open, the mirror reads its last revision again, and compares the store's id and a {@link Fingerprint}. Changes
  * wait for the result. A long backlog cannot wait, so the mirror also compares one key before it resumes a watch.
  *
- * <p>The {@link Pacing} of the source decides when a list or a resumption begins.
- *
- * @param <C> a change of a key
+ * <p>The {@link Pacing} of the store decides when a list or a resumption begins.
  */
-public final class KeyMirror<C> {
+public final class KeyMirror {
     static final long FIRST_BACKOFF_MS = 50;
     static final long MAX_BACKOFF_MS = 3_000;
 
@@ -75,9 +87,9 @@ public final class KeyMirror<C> {
     }
 
     /** Receives what happens, on the loop. */
-    public interface Listener<C> {
+    public interface Listener {
         /** Receives all changes up to and including {@code revision}. */
-        void changed(long revision, List<C> changes);
+        void changed(long revision, List<Change> changes);
 
         /** Changes are missing. A new list follows; a mirror {@link #ofChanges} is closed instead. */
         default void lost(String reason) {}
@@ -96,17 +108,17 @@ public final class KeyMirror<C> {
         default void confirmed() {}
     }
 
-    /** Receives one list, on the loop. It is dropped without a call if the list fails. */
-    public interface Load<C> {
-        void add(List<C> page);
+    /** Receives one list, on the loop. A listed key is the change that wrote it. It is dropped without a call if the list fails. */
+    public interface Load {
+        void add(List<Change> page);
 
         /** The list is complete and replaces the content. */
         void complete(long revision);
     }
 
-    private record Collected<C>(List<C> all, BiConsumer<Long, List<C>> receiver) implements Load<C> {
+    private record Collected(List<Change> all, BiConsumer<Long, List<Change>> receiver) implements Load {
         @Override
-        public void add(List<C> page) {
+        public void add(List<Change> page) {
             all.addAll(page);
         }
 
@@ -116,20 +128,28 @@ public final class KeyMirror<C> {
         }
     }
 
+    /** Reads the keys in pages, and returns the revision at which they were read. */
+    private interface Lister {
+        Future<Long> list(Consumer<List<Pair>> pages);
+    }
+
     /** The content is confirmed as of {@code askedNanos} once the watch has delivered this revision. */
     private record Awaited(long revision, long askedNanos) {}
 
     private final Mode mode;
     private final EventLoop loop;
-    private final KeySource<C> source;
-    private final Listener<C> listener;
-    private final @Nullable Supplier<Load<C>> loads;
+    private final KeyValue store;
+    private final Selection keys;
+    private final Listener listener;
+    private final @Nullable Supplier<Load> loads;
     private final Pacing pacing;
     private final Backoff backoff;
     private final Queue<Runnable> held = new ArrayDeque<>();
     private long heldBytes;
     private Fingerprint fingerprint = new Fingerprint(0, Long.MAX_VALUE);
-    private KeySource.@Nullable Watch watch;
+    private Lister lister;
+    private @Nullable Executor watchGate;
+    private List<Watch> watches = List.of();
     private @Nullable Awaited awaited;
     private State state = State.IDLE;
     /** Held from the wait for the pacing until the watch is open. */
@@ -159,54 +179,130 @@ public final class KeyMirror<C> {
     private volatile @Nullable Throwable failure;
 
     private KeyMirror(
-            Mode mode, EventLoop loop, KeySource<C> source, Listener<C> listener, @Nullable Supplier<Load<C>> loads) {
+            Mode mode,
+            EventLoop loop,
+            KeyValue store,
+            Selection keys,
+            Listener listener,
+            @Nullable Supplier<Load> loads) {
         this.mode = mode;
         this.loop = loop;
-        this.source = source;
+        this.store = store;
+        this.keys = keys;
         this.listener = listener;
         this.loads = loads;
-        this.pacing = source.pacing();
+        this.lister = pages -> store.scan(keys.names().get(0), false, pages).map(KeyValue.Scan::revision);
+        this.pacing = store.pacing();
         this.backoff = new Backoff(FIRST_BACKOFF_MS, MAX_BACKOFF_MS, loop.random());
         this.currentNanos = loop.nanoTime();
     }
 
-    /** Creates a mirror of any number of keys. It probes the store every few seconds to know its {@link #ageMs}. */
-    public static <C> KeyMirror<C> ofRange(
-            EventLoop loop, KeySource<C> source, Listener<C> listener, Supplier<Load<C>> loads) {
-        return new KeyMirror<>(Mode.RANGE, loop, source, listener, loads);
+    /**
+     * Creates a mirror of any number of keys. It probes the store every few seconds to know its {@link #ageMs}.
+     *
+     * @param prefix ends with an ASCII character
+     */
+    public static KeyMirror ofRange(
+            EventLoop loop, KeyValue store, String prefix, Listener listener, Supplier<Load> loads) {
+        return new KeyMirror(Mode.RANGE, loop, store, Selection.ofPrefix(prefix), listener, loads);
     }
 
     /**
      * Creates a mirror of one of many ranges that share a watch stream. Probes of all would cost too much, so its owner has
      * one of them {@link #audit} the store in turn, and tells the others with {@link #extend}.
      */
-    public static <C> KeyMirror<C> ofPart(
-            EventLoop loop, KeySource<C> source, Listener<C> listener, Supplier<Load<C>> loads) {
-        return new KeyMirror<>(Mode.PART, loop, source, listener, loads);
+    public static KeyMirror ofPart(
+            EventLoop loop, KeyValue store, String prefix, Listener listener, Supplier<Load> loads) {
+        return new KeyMirror(Mode.PART, loop, store, Selection.ofPrefix(prefix), listener, loads);
     }
 
     /**
      * Creates a mirror of a few keys. A list costs as little as a comparison, so it lists after each failure. It causes no calls
-     * while its watch is open: the probes of a range on the same stream notice if that misses changes.
+     * while its watch is open: the probes of a range on the same stream notice if that misses changes. The keys are read together,
+     * but the changes of different keys may arrive in any order.
      *
      * @param lists receives the revision and the existing keys of each list
      */
-    public static <C> KeyMirror<C> ofKeys(
-            EventLoop loop, KeySource<C> source, Listener<C> listener, BiConsumer<Long, List<C>> lists) {
-        return new KeyMirror<>(Mode.KEYS, loop, source, listener, () -> new Collected<>(new ArrayList<>(), lists));
+    public static KeyMirror ofKeys(
+            EventLoop loop,
+            KeyValue store,
+            List<String> keys,
+            Listener listener,
+            BiConsumer<Long, List<Change>> lists) {
+        List<Op> gets = keys.stream().<Op>map(Get::new).toList();
+        return new KeyMirror(Mode.KEYS, loop, store, Selection.ofKeys(keys), listener, collecting(lists))
+                .readWith(() -> store.txn(List.of(), gets, List.of()));
     }
 
     /**
-     * Creates a mirror that never lists, and causes no calls while its watch is open.
+     * Creates a mirror of the keys of a lease, which works like one {@link #ofKeys}. Their holder knows them, so it reads the state
+     * of the lease in place of a list.
+     *
+     * @param states receives each state, on any thread
+     * @param verify receives the revision after which a watch begins, on the loop
+     */
+    public static KeyMirror ofLease(
+            EventLoop loop,
+            KeyValue store,
+            long leaseId,
+            Listener listener,
+            Consumer<LeaseState> states,
+            LongConsumer verify) {
+        Supplier<Load> loads = collecting((revision, none) -> verify.accept(revision));
+        KeyMirror mirror = new KeyMirror(Mode.KEYS, loop, store, Selection.ofLease(leaseId), listener, loads);
+        mirror.lister = pages -> store.leaseState(leaseId).map(state -> {
+            states.accept(state);
+            return state.revision();
+        });
+        return mirror;
+    }
+
+    /**
+     * Creates a mirror of a prefix that never lists, and causes no calls while its watch is open.
      *
      * @param afterRevision revision after which changes are delivered; 0 for changes from now on
      */
-    public static <C> KeyMirror<C> ofChanges(
-            EventLoop loop, KeySource<C> source, Listener<C> listener, long afterRevision) {
-        KeyMirror<C> mirror = new KeyMirror<>(Mode.CHANGES, loop, source, listener, null);
+    public static KeyMirror ofChanges(
+            EventLoop loop, KeyValue store, String prefix, Listener listener, long afterRevision) {
+        return ofChanges(loop, store, Selection.ofPrefix(prefix), listener, afterRevision);
+    }
+
+    /** Like {@link #ofChanges}, for a single key. */
+    public static KeyMirror ofKeyChanges(
+            EventLoop loop, KeyValue store, String key, Listener listener, long afterRevision) {
+        return ofChanges(loop, store, Selection.ofKeys(List.of(key)), listener, afterRevision);
+    }
+
+    private static KeyMirror ofChanges(
+            EventLoop loop, KeyValue store, Selection keys, Listener listener, long afterRevision) {
+        KeyMirror mirror = new KeyMirror(Mode.CHANGES, loop, store, keys, listener, null);
         mirror.revision = afterRevision;
         mirror.fingerprint = new Fingerprint(1, afterRevision + 1);
         return mirror;
+    }
+
+    private static Supplier<Load> collecting(BiConsumer<Long, List<Change>> lists) {
+        return () -> new Collected(new ArrayList<>(), lists);
+    }
+
+    /** Sets how a mirror {@link #ofKeys} reads them, for example together with those of other mirrors. Call it before the start. */
+    public KeyMirror readWith(Supplier<Future<TxnResult>> reads) {
+        lister = pages -> reads.get().map(read -> {
+            pages.accept(read.found());
+            return read.revision();
+        });
+        return this;
+    }
+
+    /**
+     * Lets the owner decide when each watch opens, because it may close the mirror after it has seen the list. Call it before the
+     * start.
+     *
+     * @param gate runs the task that opens the watch, on the loop
+     */
+    public KeyMirror openWatchesWith(Executor gate) {
+        watchGate = gate;
+        return this;
     }
 
     /** Starts the mirror. If it is running, it lists the keys again. */
@@ -279,7 +375,7 @@ public final class KeyMirror<C> {
     }
 
     /** Takes the id of the store, which a list does not tell, from a mirror on the same watch stream that has just audited it. */
-    public void identifyLike(KeyMirror<C> audited) {
+    public void identifyLike(KeyMirror audited) {
         if (isVerified() && storeId == 0) {
             storeId = audited.storeId;
         }
@@ -320,16 +416,16 @@ public final class KeyMirror<C> {
         return failure;
     }
 
-    private void list(Load<C> load) {
+    private void list(Load load) {
         long askedNanos = loop.nanoTime();
         long listing = attempt;
         Fingerprint listed = new Fingerprint(mode == Mode.PART ? COMPARED_KEYS_OF_PART : COMPARED_KEYS, 1);
         // A list has no time limit, but each page has.
         schedule(callTimeoutMs(), this::listTimedOut);
-        Future<Long> complete = source.list(page -> inAttempt(listing, () -> {
+        Future<Long> complete = lister.list(page -> inAttempt(listing, () -> {
             schedule(callTimeoutMs(), this::listTimedOut);
-            page.forEach(pair -> listed.listed(source.version(pair)));
-            load.add(page);
+            page.forEach(listed::listed);
+            load.add(page.stream().map(pair -> new Change(pair, false)).toList());
         }));
         complete.onComplete((at, cause) -> inAttempt(listing, () -> {
             if (cause != null) {
@@ -371,11 +467,11 @@ public final class KeyMirror<C> {
     private void resumeIfUnchanged() {
         long askedNanos = loop.nanoTime();
         Expectation expected = fingerprint.ofCurrentRange();
-        await(source.sample(expected.query()), sample -> {
+        await(sample(expected), sample -> {
             unproven |= (storeId == 0 || sample.storeId() == 0) && fingerprint.keys() > 0;
             if (isReplaced(sample, revision)) {
                 replaced();
-            } else if (sample.keys() == Sample.UNKNOWN || fingerprint.isBlind() || !expected.isMetBy(sample)) {
+            } else if (fingerprint.isBlind() || !expected.isMetBy(sample)) {
                 resumeWithChanges();
             } else if (unproven) {
                 restart();
@@ -394,7 +490,7 @@ public final class KeyMirror<C> {
         verify(fingerprint.ofLastKey(revision), sample -> {
             failure = null;
             boolean identified = storeId != 0 && storeId == sample.storeId();
-            if (isRange() && (sample.keys() == Sample.UNKNOWN || (fingerprint.isBlind() && !identified))) {
+            if (isRange() && fingerprint.isBlind() && !identified) {
                 restart();
             } else {
                 watch(false);
@@ -412,25 +508,21 @@ public final class KeyMirror<C> {
         state = State.OPENING;
         long watching = attempt;
         Expectation expected = isRange() ? fingerprint.ofRange(revision) : fingerprint.ofLastKey(revision);
-        KeySource.Watch opened = source.watch(revision == 0 ? 0 : revision + 1, new KeySource.Handler<>() {
-            @Override
-            public void changes(long through, List<C> changes) {
-                inAttempt(watching, () -> receive(through, changes));
-            }
-
-            @Override
-            public void closed(Throwable cause) {
-                inAttempt(watching, () -> {
-                    // A store that accepts a watch and closes it soon after has not recovered.
-                    if (isVerified() && elapsedMs(openedNanos) > STABLE_WATCH_MS) {
-                        backoff.reset();
-                    }
-                    failed(cause, !isVerified());
-                });
-            }
-        });
-        watch = opened;
-        await(opened.opened(), none -> {
+        long fromRevision = revision == 0 ? 0 : revision + 1;
+        Promise<Void> accepted = Promise.promise();
+        Runnable open = () -> {
+            watches = keys.watch(store, fromRevision, new Events(watching));
+            Future.all(watches.stream().map(Watch::opened).toList())
+                    .<Void>mapEmpty()
+                    .onComplete(accepted);
+        };
+        Executor gate = watchGate;
+        if (gate == null) {
+            open.run();
+        } else {
+            inAttempt(watching, () -> gate.execute(() -> ifCurrent(watching, open)));
+        }
+        await(accepted.future(), none -> {
             if (justRead && (ageMs() < MIN_RESTORE_MS || ticket.hasSlot())) {
                 opened(storeId, State.WATCHING);
             } else {
@@ -439,6 +531,36 @@ public final class KeyMirror<C> {
                         sample -> opened(sample.storeId(), mode == Mode.PART ? State.AUDITING : State.WATCHING));
             }
         });
+    }
+
+    /** Passes the events of the watches of one attempt to the loop. */
+    private final class Events implements KeyValue.WatchHandler {
+        private final long watching;
+
+        Events(long watching) {
+            this.watching = watching;
+        }
+
+        @Override
+        public void changes(long through, List<Change> changes) {
+            inAttempt(watching, () -> receive(through, changes));
+        }
+
+        @Override
+        public void compacted(long compactRevision) {
+            closed(new HistoryLostException("the missed changes are no longer available"));
+        }
+
+        @Override
+        public void closed(Throwable cause) {
+            inAttempt(watching, () -> {
+                // A store that accepts a watch and closes it soon after has not recovered.
+                if (isVerified() && elapsedMs(openedNanos) > STABLE_WATCH_MS) {
+                    backoff.reset();
+                }
+                failed(cause, !isVerified());
+            });
+        }
     }
 
     private void opened(long sampledId, State next) {
@@ -460,11 +582,11 @@ public final class KeyMirror<C> {
         ifCurrent(watching, () -> listener.watching(identified));
     }
 
-    private void receive(long through, List<C> changes) {
+    private void receive(long through, List<Change> changes) {
         held.add(() -> apply(through, changes));
         if (!isVerified()) {
-            changes.forEach(
-                    change -> heldBytes += CHANGE_BYTES + source.version(change).bytes());
+            changes.forEach(change -> heldBytes +=
+                    CHANGE_BYTES + Fingerprint.Version.of(change.pair()).bytes());
         }
         if (isVerified() || heldBytes > MAX_HELD_BYTES) {
             release();
@@ -478,8 +600,8 @@ public final class KeyMirror<C> {
         }
     }
 
-    private void apply(long through, List<C> changes) {
-        changes.forEach(change -> fingerprint.changed(source.version(change)));
+    private void apply(long through, List<Change> changes) {
+        changes.forEach(fingerprint::changed);
         revision = Math.max(revision, through);
         auditedRevision = 0;
         progressNanos = loop.nanoTime();
@@ -495,7 +617,7 @@ public final class KeyMirror<C> {
 
     /** Continues only if the store has the history that the content comes from. */
     private void verify(Expectation expected, Consumer<Sample> next) {
-        await(source.sample(expected.query()), sample -> {
+        await(sample(expected), sample -> {
             if (isReplaced(sample, expected.query().revision()) || !expected.isMetBy(sample)) {
                 replaced();
             } else {
@@ -504,12 +626,20 @@ public final class KeyMirror<C> {
         });
     }
 
+    private Future<Sample> sample(Expectation expected) {
+        return keys.sample(store, expected.query())
+                .recover(cause -> Future.failedFuture(
+                        cause instanceof KeyValueException refused && refused.isCompacted()
+                                ? new HistoryLostException(String.valueOf(cause.getMessage()))
+                                : cause));
+    }
+
     private boolean isReplaced(Sample sample, long reached) {
         return sample.revision() < reached || (storeId != 0 && sample.storeId() != 0 && sample.storeId() != storeId);
     }
 
     private void replaced() {
-        endWatch(KeySource.Watch::abort);
+        endWatch(Watch::abort);
         retry(new HistoryLostException("the store has another history, for example after a restore"));
     }
 
@@ -528,7 +658,7 @@ public final class KeyMirror<C> {
         boolean audit =
                 state == State.AUDITING || askedNanos - auditNanos >= 0 || ageMs() > PROBE_INTERVAL_MS + RECHECK_MS;
         Expectation expected = audit ? fingerprint.ofCurrentRange() : Fingerprint.ofNoKey(0);
-        await(source.sample(expected.query()), sample -> {
+        await(sample(expected), sample -> {
             boolean met = expected.isMetBy(sample);
             if (isReplaced(sample, reached) || (!met && sample.revision() == reached)) {
                 replaced();
@@ -539,7 +669,7 @@ public final class KeyMirror<C> {
             } else {
                 if (audit) {
                     auditNanos = askedNanos + TimeUnit.MILLISECONDS.toNanos(fingerprint.keys() * AUDIT_MS_PER_KEY);
-                    auditedRevision = revision == reached && sample.keys() != Sample.UNKNOWN ? sample.revision() : 0;
+                    auditedRevision = revision == reached ? sample.revision() : 0;
                 }
                 progressNanos = loop.nanoTime();
                 if (state == State.AUDITING) {
@@ -562,7 +692,7 @@ public final class KeyMirror<C> {
         if (elapsedMs(progressNanos) < PROBE_INTERVAL_MS) {
             schedule(RECHECK_MS, this::probe);
         } else {
-            endWatch(KeySource.Watch::abort);
+            endWatch(Watch::abort);
             retry(new TimeoutException("the watch does not deliver the changes after revision " + revision));
         }
     }
@@ -603,12 +733,10 @@ public final class KeyMirror<C> {
         }
     }
 
-    private void endWatch(Consumer<KeySource.Watch> end) {
-        KeySource.Watch open = watch;
-        watch = null;
-        if (open != null) {
-            end.accept(open);
-        }
+    private void endWatch(Consumer<Watch> end) {
+        List<Watch> open = watches;
+        watches = List.of();
+        open.forEach(end);
     }
 
     private void abandon() {
@@ -618,7 +746,7 @@ public final class KeyMirror<C> {
         held.clear();
         heldBytes = 0;
         loop.cancel(timer);
-        endWatch(KeySource.Watch::close);
+        endWatch(Watch::close);
     }
 
     private <T> void await(Future<T> call, Consumer<T> next) {
@@ -631,7 +759,7 @@ public final class KeyMirror<C> {
 
     private void callFailed(Throwable cause) {
         if (cause instanceof TimeoutException) {
-            endWatch(KeySource.Watch::abort);
+            endWatch(Watch::abort);
         }
         retry(cause);
     }
