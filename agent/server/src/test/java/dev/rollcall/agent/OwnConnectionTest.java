@@ -11,6 +11,7 @@ import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
@@ -39,7 +40,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class OwnConnectionTest {
     private static final int MAX_RESETS = 10;
     private static final ByteString KEY = ByteString.copyFromUtf8("k");
-    private static final CallContext CLIENT = new CallContext(false, null, 0, "127.0.0.1:1");
+    private static final CallContext CLIENT =
+            new CallContext(new Caller(Caller.Kind.CLIENT, "127.0.0.1:1", null, null), false, 0);
 
     private final ApiFixture server = new ApiFixture();
     private final MemoryBackend member = new MemoryBackend();

@@ -8,6 +8,7 @@ import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.external.ExternalChecker;
 import dev.rollcall.registry.external.ExternalServices;
+import dev.rollcall.registry.fixture.JvmHosts;
 import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.local.InstanceRequests;
 import dev.rollcall.registry.local.LocalServices;
@@ -16,7 +17,6 @@ import dev.rollcall.registry.local.Presence;
 import dev.rollcall.registry.local.StoreWriter;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.OnDemand;
@@ -113,7 +113,7 @@ final class Agent {
     }
 
     private Probes probes(EventLoop loop) {
-        Probes simulated = new Probes(loop, HostLookup.system(world.vertx)) {
+        Probes simulated = new Probes(loop, JvmHosts.of(world.vertx)) {
             @Override
             public Probe of(CheckDefinition check) {
                 return () -> {

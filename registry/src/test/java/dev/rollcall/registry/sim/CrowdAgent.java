@@ -5,6 +5,7 @@ import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.fixture.JvmHosts;
 import dev.rollcall.registry.history.History;
 import dev.rollcall.registry.local.LocalServices;
 import dev.rollcall.registry.local.LocalServicesOptions;
@@ -14,7 +15,6 @@ import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.EndpointTable;
 import dev.rollcall.registry.table.OnDemand;
@@ -83,7 +83,7 @@ final class CrowdAgent {
 
     /** No probe ever ends, so the lists are those of the store. */
     private static Probes probes(EventLoop loop) {
-        return new Probes(loop, HostLookup.system(loop.vertx())) {
+        return new Probes(loop, JvmHosts.of(loop.vertx())) {
             @Override
             public Probe of(CheckDefinition check) {
                 return () -> Promise.<CheckResult>promise().future();

@@ -4,6 +4,7 @@ import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.fixture.JvmHosts;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Failover;
@@ -19,7 +20,6 @@ import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Put;
 import dev.rollcall.registry.sites.SiteImporters;
@@ -120,7 +120,7 @@ final class SimulatedSite {
         }
 
         Probes probes(EventLoop on) {
-            return new Probes(on, HostLookup.system(vertx)) {
+            return new Probes(on, JvmHosts.of(vertx)) {
                 @Override
                 public Probe of(CheckDefinition check) {
                     return () -> Future.future(result -> {

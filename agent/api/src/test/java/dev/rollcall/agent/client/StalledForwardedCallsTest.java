@@ -10,6 +10,7 @@ import dev.rollcall.agent.api.rpc.MemoryBackend;
 import dev.rollcall.agent.api.rpc.ServerFixture;
 import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.grpc.ClientConnections;
@@ -32,7 +33,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests what a member without memory does with a connection that carries the calls of many clients. */
 class StalledForwardedCallsTest {
-    private static final CallContext CLIENT = new CallContext(false, null, 0, "127.0.0.1:1");
+    private static final CallContext CLIENT =
+            new CallContext(new Caller(Caller.Kind.CLIENT, "127.0.0.1:1", null, null), false, 0);
 
     private final ApiFixture server = new ApiFixture();
     private final ClientMemoryLimiter memory =

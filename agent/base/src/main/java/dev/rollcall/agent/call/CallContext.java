@@ -47,44 +47,6 @@ public record CallContext(
         this(caller, requireLeader, timeoutMs, Cancellation.NEVER);
     }
 
-    /** Context of a client's call, with the parts of its {@link Caller}. */
-    public CallContext(
-            boolean requireLeader,
-            @Nullable String token,
-            long timeoutMs,
-            String remote,
-            @Nullable String commonName,
-            boolean forwarded,
-            Cancellation cancellation) {
-        this(
-                new Caller(forwarded ? Caller.Kind.FORWARDED : Caller.Kind.CLIENT, remote, token, commonName),
-                requireLeader,
-                timeoutMs,
-                cancellation);
-    }
-
-    /** Context of a call without a client certificate. */
-    public CallContext(boolean requireLeader, @Nullable String token, long timeoutMs, String remote) {
-        this(requireLeader, token, timeoutMs, remote, null);
-    }
-
-    /** Context of a call that is not forwarded. */
-    public CallContext(
-            boolean requireLeader, @Nullable String token, long timeoutMs, String remote, @Nullable String commonName) {
-        this(requireLeader, token, timeoutMs, remote, commonName, false);
-    }
-
-    /** Context of a call that cannot be cancelled. */
-    public CallContext(
-            boolean requireLeader,
-            @Nullable String token,
-            long timeoutMs,
-            String remote,
-            @Nullable String commonName,
-            boolean forwarded) {
-        this(requireLeader, token, timeoutMs, remote, commonName, forwarded, Cancellation.NEVER);
-    }
-
     /** Context of a call by this process itself with a deadline. */
     public static CallContext internal(boolean requireLeader, long timeoutMs) {
         return new CallContext(Caller.AGENT, requireLeader, timeoutMs);

@@ -8,8 +8,6 @@ import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.KeyValue;
@@ -41,16 +39,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A typed etcd v3 client. Methods may be called from any thread. Futures complete on the caller's Vert.x context if there is
+ * The typed form of etcd's calls on a {@link Backend}. Methods may be called from any thread. Futures complete on the caller's Vert.x context if there is
  * one; they fail with {@link dev.rollcall.storage.api.EtcdException}, which has the gRPC code and etcd's error text.
  */
-public final class EtcdClient implements Backend {
+public final class EtcdClient {
     private static final long RENEWAL_TIMEOUT_MS = 5_000;
     private static final int MAX_LIST_ATTEMPTS = 3;
 
     private final Context context;
     private final Backend backend;
-    private final Supplier<Future<Void>> connections;
     private final SharedKeepAlive keepAlive;
     private SharedWatchStream watchStream;
     private volatile @Nullable BiConsumer<List<String>, Boolean> onMissingAgents;
@@ -64,32 +61,15 @@ public final class EtcdClient implements Backend {
 
     /** Creates a client of a backend, which {@link #close} leaves open. */
     public EtcdClient(Vertx vertx, Backend backend) {
-        this(vertx, backend, Future::succeededFuture, RENEWAL_TIMEOUT_MS);
+        this(vertx, backend, RENEWAL_TIMEOUT_MS);
     }
 
-    /**
-     * Creates a client of a backend.
-     *
-     * @param connections closes what the client owns
-     * @param renewalTimeoutMs timeout of each lease renewal
-     */
-    EtcdClient(Vertx vertx, Backend backend, Supplier<Future<Void>> connections, long renewalTimeoutMs) {
+    /** @param renewalTimeoutMs timeout of each lease renewal */
+    EtcdClient(Vertx vertx, Backend backend, long renewalTimeoutMs) {
         this.context = vertx.getOrCreateContext();
         this.backend = backend;
-        this.connections = connections;
         this.watchStream = new SharedWatchStream(backend, this::noticeReceived);
         this.keepAlive = new SharedKeepAlive(vertx, backend, renewalTimeoutMs, new Random());
-    }
-
-    /**
-     * Creates a client of a cluster. It connects on the first call and fails over between the endpoints.
-     *
-     * @param endpoints comma-separated, as {@code host:port} or {@code http://host:port}
-     * @throws IllegalArgumentException if an endpoint is invalid
-     */
-    public static EtcdClient connect(Vertx vertx, String endpoints) {
-        Upstream upstream = new Upstream(vertx, Endpoint.parseList(endpoints), ClientOptions.DEFAULT, new Random());
-        return new EtcdClient(vertx, upstream, upstream::close, RENEWAL_TIMEOUT_MS);
     }
 
     /** Writes a key. */
@@ -260,25 +240,13 @@ public final class EtcdClient implements Backend {
         };
     }
 
-    /** Closes all streams, and the connections if {@link #connect} created them. Leases expire after their TTL. */
+    /** Closes the shared streams. Leases expire after their TTL. */
     public Future<Void> close() {
         return onLoop(() -> {
             keepAlive.close();
             watchStream.close();
-            return connections.get();
+            return Future.succeededFuture();
         });
-    }
-
-    /** Passes a call to the backend. Must be called on an event loop. */
-    @Override
-    public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext call) {
-        return backend.unary(method, request, call);
-    }
-
-    /** Opens a stream of the backend. Must be called on an event loop. */
-    @Override
-    public StreamCall open(EtcdMethod method, CallContext call, StreamSink sink) {
-        return backend.open(method, call, sink);
     }
 
     Vertx vertx() {

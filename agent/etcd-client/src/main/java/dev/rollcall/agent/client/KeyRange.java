@@ -26,11 +26,6 @@ public record KeyRange(ByteString start, ByteString end) {
         return prefix(ByteString.copyFromUtf8(prefix));
     }
 
-    /** The part of this range that begins with another key. */
-    public KeyRange from(ByteString key) {
-        return new KeyRange(key, end);
-    }
-
     /** Starts a request that reads this range. */
     public RangeRequest.Builder request() {
         return RangeRequest.newBuilder().setKey(start).setRangeEnd(end);

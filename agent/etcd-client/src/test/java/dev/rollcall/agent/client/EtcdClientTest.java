@@ -24,7 +24,7 @@ class EtcdClientTest {
 
     @BeforeEach
     void connect() {
-        client = EtcdClient.connect(
+        client = Clients.connect(
                 server.vertx(), ServerFixture.endpoint(server.serve(backend)).toString());
         server.closeLater(client::close);
     }
@@ -88,7 +88,7 @@ class EtcdClientTest {
 
     @Test
     void cancelsStreamAfterRenewalTimeout() {
-        EtcdClient impatient = new EtcdClient(server.vertx(), backend, Future::succeededFuture, 50);
+        EtcdClient impatient = new EtcdClient(server.vertx(), backend, 50);
         long lease = ServerFixture.await(client.grant(20)).getID();
         backend.hold(EtcdMethod.LEASE_KEEP_ALIVE);
         assertEquals(

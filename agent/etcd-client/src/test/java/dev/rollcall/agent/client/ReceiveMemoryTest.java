@@ -71,7 +71,7 @@ class ReceiveMemoryTest {
 
     @Test
     void listsLargeValuesInParts() {
-        EtcdClient client = new EtcdClient(server.vertx(), upstream, Future::succeededFuture, 5_000);
+        EtcdClient client = new EtcdClient(server.vertx(), upstream, 5_000);
         for (int i = 0; i < 7; i++) {
             put(ByteString.copyFromUtf8("large/" + i));
         }

@@ -334,7 +334,7 @@ class UpstreamTest {
         watch(upstream, own);
         own.message();
         RecordedResponses others = new RecordedResponses();
-        watch(upstream, others, new CallContext(false, null, 0, "10.0.0.1:4711"));
+        watch(upstream, others, new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.1:4711", null, null), false, 0));
         others.message();
         proxy.freeze();
         Future<Throwable> write = error(() -> unary(upstream, EtcdMethod.PUT, put()));
@@ -441,7 +441,8 @@ class UpstreamTest {
         Upstream upstream = upstream(ServerFixture.endpoint(server.serve(one)));
         one.hold(EtcdMethod.RANGE);
         AtomicReference<Runnable> ended = new AtomicReference<>();
-        CallContext context = new CallContext(false, null, 0, "10.0.0.9", null, false, ended::set);
+        CallContext context =
+                new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.9", null, null), false, 0, ended::set);
         Future<Throwable> outcome = error(() -> upstream.unary(EtcdMethod.RANGE, bytes(get()), context));
         server.until("the call is executed", () -> one.executions(EtcdMethod.RANGE) == 1);
         server.run(() -> {
@@ -456,7 +457,7 @@ class UpstreamTest {
     void shortDeadlineIsNoErrorOfTheEndpoint() throws IOException {
         try (ServerSocket silent = new ServerSocket(0)) {
             Upstream upstream = upstream(new Endpoint("127.0.0.1", silent.getLocalPort()));
-            CallContext impatient = new CallContext(false, null, 50, "10.0.0.9");
+            CallContext impatient = new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.9", null, null), false, 50);
             for (int i = 0; i < 2; i++) {
                 EtcdException error = server.error(() -> upstream.unary(EtcdMethod.RANGE, bytes(get()), impatient));
                 assertEquals("context deadline exceeded", error.text());
@@ -530,7 +531,7 @@ class UpstreamTest {
         Promise<Void> gate = one.hold(EtcdMethod.PUT);
         Future<byte[]> own = server.on(() -> unary(upstream, EtcdMethod.PUT, put()));
         server.until("the call is executed", () -> one.executions(EtcdMethod.PUT) == 1);
-        CallContext ofClient = new CallContext(false, null, 0, "10.0.0.1:4711");
+        CallContext ofClient = new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.1:4711", null, null), false, 0);
         server.error(() -> upstream.unary(EtcdMethod.PUT, bytes(put()), ofClient));
 
         gate.complete();
@@ -545,7 +546,7 @@ class UpstreamTest {
         Endpoint first = pair.upstream.currentEndpoint();
         one.hold(EtcdMethod.RANGE);
         two.hold(EtcdMethod.RANGE);
-        CallContext impatient = new CallContext(false, null, 3, "10.0.0.9");
+        CallContext impatient = new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.9", null, null), false, 3);
         for (int i = 0; i < 150; i++) {
             Future<byte[]> call = server.on(() -> pair.upstream.unary(EtcdMethod.RANGE, bytes(get()), impatient));
             while (!server.run(call::isComplete)) {
@@ -567,7 +568,7 @@ class UpstreamTest {
                 new Random(1),
                 8L * 1_000);
         server.closeLater(upstream::close);
-        CallContext remote = new CallContext(false, null, 0, "10.0.0.9");
+        CallContext remote = new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.9", null, null), false, 0);
         server.call(
                 () -> upstream.unary(EtcdMethod.PUT, bytes(large), remote)); // larger than the limit, but the only one
 

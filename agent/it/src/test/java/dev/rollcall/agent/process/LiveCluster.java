@@ -3,6 +3,7 @@ package dev.rollcall.agent.process;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.ClientOptions;
 import dev.rollcall.agent.client.Endpoint;
@@ -225,7 +226,10 @@ public final class LiveCluster implements AutoCloseable {
             byte[] response = client.unary(
                             method,
                             request.toByteArray(),
-                            new CallContext(false, null, TimeUnit.SECONDS.toMillis(CALL_S), "test"))
+                            new CallContext(
+                                    new Caller(Caller.Kind.CLIENT, "test", null, null),
+                                    false,
+                                    TimeUnit.SECONDS.toMillis(CALL_S)))
                     .toCompletionStage()
                     .toCompletableFuture()
                     .get(CALL_S, TimeUnit.SECONDS);

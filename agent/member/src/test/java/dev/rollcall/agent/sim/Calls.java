@@ -4,6 +4,7 @@ import static dev.rollcall.agent.sim.Simulation.SECOND;
 
 import com.google.protobuf.Message;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.PartsReceiver;
 import dev.rollcall.agent.member.api.Proposer;
@@ -47,8 +48,9 @@ final class Calls {
                 awaitEnd(call, method == EtcdMethod.COMPACT ? 2 * timeoutMs : timeoutMs);
             }
         });
-        CallContext context =
-                new CallContext(world.oneIn(4), null, timeoutMs, client).withReceiver(new PartsReceiver());
+        CallContext context = new CallContext(
+                        new Caller(Caller.Kind.CLIENT, client, null, null), world.oneIn(4), timeoutMs)
+                .withReceiver(new PartsReceiver());
         call.member.runtime.anyLoop().execute(() -> {
             entering.push(call);
             Future<byte[]> response = call.member.backend.unary(method, request.toByteArray(), context);

@@ -2,6 +2,7 @@ package dev.rollcall.agent.sim;
 
 import com.google.protobuf.Message;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
@@ -28,8 +29,10 @@ final class ClientStream implements StreamSink {
         this.member = world.anyOf(world.hosts).member;
         this.loop = member.runtime.anyLoop();
         this.responses = responses;
-        loop.execute(
-                () -> call = member.backend.open(method, new CallContext(world.oneIn(2), null, 0, "client"), this));
+        loop.execute(() -> call = member.backend.open(
+                method,
+                new CallContext(new Caller(Caller.Kind.CLIENT, "client", null, null), world.oneIn(2), 0),
+                this));
     }
 
     void request(Message.Builder request) {

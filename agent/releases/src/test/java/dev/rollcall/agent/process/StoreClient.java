@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
@@ -64,7 +65,7 @@ final class StoreClient implements AutoCloseable {
         var request = AuthenticateRequest.newBuilder().setName(user).setPassword(password);
         String token = call(EtcdMethod.AUTHENTICATE, request, AuthenticateResponse.parser())
                 .getToken();
-        context = new CallContext(false, token, 0, "test");
+        context = new CallContext(new Caller(Caller.Kind.CLIENT, "test", token, null), false, 0);
     }
 
     void put(String key, String value, long lease) {

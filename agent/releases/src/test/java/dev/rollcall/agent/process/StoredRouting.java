@@ -4,7 +4,7 @@ import static dev.rollcall.agent.process.StoredData.put;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.Clients;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.VertxEventLoop;
@@ -162,7 +162,7 @@ final class StoredRouting {
             EventLoop loop = new VertxEventLoop(vertx);
             Importer importer = new Importer(
                     loop,
-                    new EtcdKeyValue(EtcdClient.connect(vertx, "127.0.0.1:" + voter.clientPort())),
+                    new EtcdKeyValue(Clients.connect(vertx, "127.0.0.1:" + voter.clientPort())),
                     new Importer.Options("k8s", "test", Duration.ofHours(1)),
                     new OtherCluster());
             loop.run(importer::start);

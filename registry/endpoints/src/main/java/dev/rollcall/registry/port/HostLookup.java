@@ -1,13 +1,9 @@
 package dev.rollcall.registry.port;
 
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import io.vertx.core.net.SocketAddress;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.function.BiFunction;
-import java.util.stream.Stream;
 
 /** Resolves host names. Futures complete on the caller's Vert.x context. */
 @FunctionalInterface
@@ -38,14 +34,5 @@ public interface HostLookup {
                 return all.apply(host, port);
             }
         };
-    }
-
-    /** Returns a lookup that asks the JVM's resolver on a worker thread. */
-    static HostLookup system(Vertx vertx) {
-        return ofAll((host, port) -> vertx.executeBlocking(
-                () -> Stream.of(InetAddress.getAllByName(host))
-                        .map(address -> SocketAddress.inetSocketAddress(new InetSocketAddress(address, port)))
-                        .toList(),
-                false));
     }
 }

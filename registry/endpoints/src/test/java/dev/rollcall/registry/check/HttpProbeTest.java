@@ -10,11 +10,11 @@ import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.JvmHosts;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.StatusCodes;
-import dev.rollcall.registry.port.HostLookup;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -39,7 +39,7 @@ class HttpProbeTest {
 
     private final Vertx vertx = Vertx.vertx();
     private final EventLoop loop = new VertxEventLoop(vertx);
-    private final Probes probes = new Probes(loop, HostLookup.system(vertx));
+    private final Probes probes = new Probes(loop, JvmHosts.of(vertx));
     private HttpServer server = vertx.createHttpServer();
 
     /** Accepts POST /ok with a token and a body; /moved redirects there, /loop to itself. */

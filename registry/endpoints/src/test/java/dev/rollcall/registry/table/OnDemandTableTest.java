@@ -12,13 +12,13 @@ import dev.rollcall.registry.check.CheckResult;
 import dev.rollcall.registry.check.Probe;
 import dev.rollcall.registry.check.Probes;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.fixture.JvmHosts;
 import dev.rollcall.registry.fixture.ManualLoop;
 import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.table.records.Freshness;
 import dev.rollcall.registry.table.records.NotLoadedException;
@@ -517,7 +517,7 @@ class OnDemandTableTest {
 
     private static final class SilentProbes extends Probes {
         SilentProbes(EventLoop loop) {
-            super(loop, HostLookup.system(VERTX));
+            super(loop, JvmHosts.of(VERTX));
         }
 
         @Override

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.client.ClientOptions;
@@ -126,8 +127,10 @@ class EtcdGrpcServiceTest {
 
     @Test
     void passesMetadataToTheBackend() {
-        server.call(() ->
-                client.unary(EtcdMethod.RANGE, bytes(get("k")), new CallContext(true, "secret.7", 4_000, "ignored")));
+        server.call(() -> client.unary(
+                EtcdMethod.RANGE,
+                bytes(get("k")),
+                new CallContext(new Caller(Caller.Kind.CLIENT, "ignored", "secret.7", null), true, 4_000)));
         CallContext seen = backend.contexts.get(0);
         assertTrue(seen.requireLeader());
         assertEquals("secret.7", seen.token());
@@ -236,7 +239,10 @@ class EtcdGrpcServiceTest {
     void streamEndsAtItsDeadline() {
         RecordedResponses responses = new RecordedResponses();
         server.run(() -> {
-            StreamCall call = client.open(EtcdMethod.WATCH, new CallContext(false, null, 50, ""), responses);
+            StreamCall call = client.open(
+                    EtcdMethod.WATCH,
+                    new CallContext(new Caller(Caller.Kind.CLIENT, "", null, null), false, 50),
+                    responses);
             call.message(bytes(watchOf("k")));
             return call;
         });
@@ -320,8 +326,10 @@ class EtcdGrpcServiceTest {
     void responseAfterTheDeadlineIsDropped() {
         unary(EtcdMethod.PUT, put("k", "v")); // connects, which may take longer than the deadline
         Promise<Void> gate = backend.hold(EtcdMethod.PUT);
-        EtcdException gone = server.error(
-                () -> client.unary(EtcdMethod.PUT, bytes(put("k", "v")), new CallContext(false, null, 50, "")));
+        EtcdException gone = server.error(() -> client.unary(
+                EtcdMethod.PUT,
+                bytes(put("k", "v")),
+                new CallContext(new Caller(Caller.Kind.CLIENT, "", null, null), false, 50)));
         assertEquals("etcdserver: request timed out", gone.text());
         backend.restore(EtcdMethod.PUT);
         gate.complete();

@@ -22,6 +22,7 @@ import dev.rollcall.registry.external.ExternalNodes;
 import dev.rollcall.registry.external.ExternalServices;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.fixture.JvmHosts;
 import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.heartbeat.HeartbeatInstances;
 import dev.rollcall.registry.local.InstanceRequests;
@@ -32,7 +33,6 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue;
 import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.Op;
@@ -169,7 +169,7 @@ final class ConsulFixture implements AutoCloseable {
                         registry.services().modes(),
                         registry.table().barrier()),
                 new HeartbeatInstances(
-                        loop, store, store, registry.table().barrier(), on -> new Probes(on, HostLookup.system(vertx))),
+                        loop, store, store, registry.table().barrier(), on -> new Probes(on, JvmHosts.of(vertx))),
                 "n1",
                 "");
         routes = new ConsulRoutes(

@@ -3,6 +3,7 @@ package dev.rollcall.agent.api.rpc;
 import dev.rollcall.agent.base.Failures;
 import dev.rollcall.agent.call.Backend;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.call.StreamSink;
@@ -33,12 +34,13 @@ final class BackendService {
 
     private static CallListener start(Backend backend, EtcdMethod method, ServerCall call, Http2Headers headers) {
         CallContext context = new CallContext(
+                new Caller(
+                        headers.contains(CallContext.FORWARDED_KEY) ? Caller.Kind.FORWARDED : Caller.Kind.CLIENT,
+                        call.remoteAddress(),
+                        Objects.toString(headers.get(CallContext.TOKEN_KEY), null),
+                        null),
                 headers.contains(CallContext.REQUIRE_LEADER_KEY),
-                Objects.toString(headers.get(CallContext.TOKEN_KEY), null),
-                call.timeoutMs(),
-                call.remoteAddress(),
-                null,
-                headers.contains(CallContext.FORWARDED_KEY));
+                call.timeoutMs());
         if (context.forwarded()) {
             call.markForwarded();
         }

@@ -18,6 +18,7 @@ import dev.rollcall.registry.dns.DnsCatalog;
 import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.JvmHosts;
 import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.heartbeat.HeartbeatInstances;
 import dev.rollcall.registry.local.InstanceRequests;
@@ -28,7 +29,6 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.HostLookup;
 import dev.rollcall.registry.port.KeyValue.Delete;
 import dev.rollcall.registry.port.KeyValue.Op;
 import dev.rollcall.registry.port.KeyValue.Put;
@@ -150,7 +150,7 @@ final class DiscoveryFixture implements AutoCloseable {
                                 store,
                                 store,
                                 registry.table().barrier(),
-                                on -> new Probes(on, HostLookup.system(vertx))),
+                                on -> new Probes(on, JvmHosts.of(vertx))),
                         "n1",
                         ""),
                 catalog,

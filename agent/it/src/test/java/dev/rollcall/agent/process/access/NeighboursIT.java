@@ -9,6 +9,7 @@ import dev.rollcall.agent.base.channel.GrpcChannel;
 import dev.rollcall.agent.base.channel.GrpcClient;
 import dev.rollcall.agent.base.channel.ResponseListener;
 import dev.rollcall.agent.client.AuthenticatedBackend;
+import dev.rollcall.agent.client.Clients;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.process.AgentMonitor;
@@ -352,7 +353,7 @@ class NeighboursIT {
         String password =
                 Files.readString(directory.resolve(user + ".password")).strip();
         return new EtcdClient(
-                vertx, new AuthenticatedBackend(EtcdClient.connect(vertx, "127.0.0.1:" + voterPort), user, password));
+                vertx, new AuthenticatedBackend(Clients.upstream(vertx, "127.0.0.1:" + voterPort), user, password));
     }
 
     private String asRoot(String command) {

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.process.agreement;
 
-import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.Clients;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.common.store.VertxEventLoop;
@@ -37,7 +37,7 @@ record ImportedInstance(Instance instance) implements Importer.Source {
         Vertx vertx = Vertx.vertx();
         host.onClose(() -> vertx.close().await());
         EventLoop loop = new VertxEventLoop(vertx);
-        KeyValue store = new EtcdKeyValue(EtcdClient.connect(vertx, "127.0.0.1:" + host.port));
+        KeyValue store = new EtcdKeyValue(Clients.connect(vertx, "127.0.0.1:" + host.port));
         loop.run(
                 new Importer(
                         loop,

@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.client.Clients;
 import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.client.WatchListener;
 import dev.rollcall.agent.process.AgentMonitor;
 import dev.rollcall.agent.process.AgentProcess;
@@ -38,6 +40,7 @@ class AdmissionIT {
 
     private final Vertx vertx = Vertx.vertx();
     private final List<EtcdClient> others = new ArrayList<>();
+    private final List<Upstream> connections = new ArrayList<>();
     private final int port = TestCluster.ports(1).get(0);
     private final AgentMonitor atAgent = new AgentMonitor(port);
 
@@ -95,7 +98,7 @@ class AdmissionIT {
         assertTrue(diagnosis.contains("1 agent(s) are waiting to be admitted by voter"), diagnosis);
 
         vertx.cancelTimer(calls);
-        others.forEach(EtcdClient::close);
+        connections.forEach(Upstream::close);
         Await.until("it has caught up", () -> agent.log().contains("outage ended: store"));
         assertEquals(0, atAgent.metric("rollcall_admission_wait_seconds"));
         assertFalse(doctor().contains("admi"));
@@ -133,7 +136,9 @@ class AdmissionIT {
     }
 
     private void takeAllSlots() {
-        IntStream.range(0, AdmissionQueue.MAX_SLOTS).mapToObj(i -> connect()).forEach(other -> {
+        IntStream.range(0, AdmissionQueue.MAX_SLOTS).mapToObj(i -> connect()).forEach(connection -> {
+            EtcdClient other = new EtcdClient(vertx, connection);
+            connections.add(connection);
             others.add(other);
             Promise<Void> admitted = Promise.promise();
             other.askForAdmission(new WatchListener() {
@@ -156,13 +161,13 @@ class AdmissionIT {
         });
     }
 
-    private EtcdClient connect() {
-        return EtcdClient.connect(vertx, "127.0.0.1:" + voter.clientPort());
+    private Upstream connect() {
+        return Clients.upstream(vertx, "127.0.0.1:" + voter.clientPort());
     }
 
     private long createRevision() {
-        EtcdClient client = connect();
-        return Await.value(client.get(INSTANCE).eventually(client::close))
+        Upstream connection = connect();
+        return Await.value(new EtcdClient(vertx, connection).get(INSTANCE).eventually(connection::close))
                 .map(record -> record.getCreateRevision())
                 .orElse(0L);
     }

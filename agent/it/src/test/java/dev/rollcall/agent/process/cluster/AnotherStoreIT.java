@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.base.store.StoreIds;
+import dev.rollcall.agent.client.Clients;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.process.AgentProcess;
 import dev.rollcall.agent.process.LiveCluster;
 import dev.rollcall.agent.process.LiveCluster.Node;
@@ -199,13 +201,14 @@ class AnotherStoreIT {
     }
 
     private void register(String endpoint, String service, int count) {
-        EtcdClient store = EtcdClient.connect(vertx, endpoint);
+        Upstream connection = Clients.upstream(vertx, endpoint);
+        EtcdClient store = new EtcdClient(vertx, connection);
         Await.until("the store responds", () -> store.get("k").otherwiseEmpty().await() != null);
         for (int i = 0; i < count; i++) {
             String value = Records.value(Records.instance(service, service + i, Status.PASSING));
             Await.value(store.put(Records.key(service, service + i), value));
         }
-        Await.value(store.close());
+        Await.value(connection.close());
     }
 
     private void awaitInstances(String service, int count) {

@@ -1,8 +1,10 @@
 package dev.rollcall.agent.process.limits;
 
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.client.Clients;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.client.WatchListener;
 import dev.rollcall.agent.process.Store;
 import dev.rollcall.agent.process.TestCluster;
@@ -160,8 +162,12 @@ final class Churn implements AutoCloseable {
     }
 
     private <T> T withConnection(int port, Function<EtcdClient, Future<T>> calls) throws TimeoutException {
-        EtcdClient store = EtcdClient.connect(vertx, "127.0.0.1:" + port);
-        return calls.apply(store).eventually(store::close).await(30, TimeUnit.SECONDS);
+        Upstream connection = Clients.upstream(vertx, "127.0.0.1:" + port);
+        EtcdClient store = new EtcdClient(vertx, connection);
+        return calls.apply(store)
+                .eventually(store::close)
+                .eventually(connection::close)
+                .await(30, TimeUnit.SECONDS);
     }
 
     private void send(int port, String method, String path, String body, int alsoExpected)

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.client.Clients;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.Program;
 import dev.rollcall.agent.process.AgentMonitor;
@@ -333,7 +334,7 @@ class LargeRegistryIT {
 
     private void connect(int port) {
         storePort = port;
-        store = EtcdClient.connect(vertx, "127.0.0.1:" + port);
+        store = Clients.connect(vertx, "127.0.0.1:" + port);
         Await.until(
                 "the store responds", () -> Await.value(store.get("k").map(true).otherwise(false)));
     }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.client.Clients;
 import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.client.KeyRange;
 import dev.rollcall.agent.process.EurekaInstances;
@@ -133,7 +134,7 @@ class RecordFloodIT {
         startClient(LimitedAgent.CLIENT_MIB, directory);
         voter.awaitReady();
         client.awaitReady();
-        store = EtcdClient.connect(vertx, "127.0.0.1:" + ports.get(0));
+        store = Clients.connect(vertx, "127.0.0.1:" + ports.get(0));
         Await.until(
                 "the store is connected",
                 () -> Await.value(store.get("k").map(true).otherwise(false)));

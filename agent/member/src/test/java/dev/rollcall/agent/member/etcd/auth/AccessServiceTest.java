@@ -10,6 +10,7 @@ import com.google.protobuf.Empty;
 import com.google.protobuf.MessageLite;
 import dev.rollcall.agent.base.store.TokenFormats;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.member.etcd.MemberBackendFixture;
 import dev.rollcall.net.GrpcStatus;
@@ -80,7 +81,7 @@ class AccessServiceTest {
     }
 
     private static CallContext as(@Nullable String token) {
-        return new CallContext(false, token, 0, "10.0.0.1:4711");
+        return new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.1:4711", token, null), false, 0);
     }
 
     private void ok(EtcdMethod method, MessageLite request) {

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.MessageLite;
 import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.member.etcd.MemberBackendFixture;
@@ -71,7 +72,7 @@ class AuthServiceTest {
     }
 
     private static CallContext as(@Nullable String token) {
-        return new CallContext(false, token, 0, "10.0.0.1:4711");
+        return new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.1:4711", token, null), false, 0);
     }
 
     private void ok(EtcdMethod method, MessageLite request) {
@@ -217,7 +218,8 @@ class AuthServiceTest {
     @Test
     void takesTheUserFromACertificate() {
         enable();
-        CallContext certificate = new CallContext(false, null, 0, "10.0.0.1:4711", "alice");
+        CallContext certificate =
+                new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.1:4711", null, "alice"), false, 0);
         local.call(EtcdMethod.PUT, putOf("a", "1").build(), PutResponse.getDefaultInstance(), certificate);
         refused(EtcdError.PERMISSION_DENIED, EtcdMethod.RANGE, get("b"), certificate);
     }
@@ -427,6 +429,6 @@ class AuthServiceTest {
                 EtcdError.PERMISSION_DENIED,
                 EtcdMethod.PUT,
                 putOf("a", "1").build(),
-                new CallContext(false, null, 0, "10.0.0.1:4711", name));
+                new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.1:4711", null, name), false, 0));
     }
 }

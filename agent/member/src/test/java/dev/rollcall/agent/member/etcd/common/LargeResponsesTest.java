@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.PartsReceiver;
 import dev.rollcall.agent.member.api.VertxRuntime;
@@ -59,7 +60,9 @@ class LargeResponsesTest {
         LargeResponses responses = responses(HOUR_MS);
 
         var unused = responses.errorOf(
-                EtcdMethod.PUT, new CallContext(false, null, 0, "client"), EtcdError.NO_SPACE.exception());
+                EtcdMethod.PUT,
+                new CallContext(new Caller(Caller.Kind.CLIENT, "client", null, null), false, 0),
+                EtcdError.NO_SPACE.exception());
 
         assertEquals(0, responses.refused());
     }
@@ -78,7 +81,8 @@ class LargeResponsesTest {
     }
 
     private @Nullable EtcdException open(LargeResponses responses, PartsReceiver receiver, long timeoutMs) {
-        CallContext context = new CallContext(false, null, timeoutMs, "client").withReceiver(receiver);
+        CallContext context = new CallContext(new Caller(Caller.Kind.CLIENT, "client", null, null), false, timeoutMs)
+                .withReceiver(receiver);
         return run(() -> responses.read(
                 context,
                 growth -> Objects.requireNonNull(kv.open(kv.defer(ALL), ResponseHeader.getDefaultInstance(), growth))));

@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.rollcall.agent.base.store.TokenFormats;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.member.etcd.MemberBackendFixture;
 import dev.rollcall.storage.api.AlarmType;
@@ -234,7 +235,8 @@ class ServiceSharesTest {
     }
 
     private static CallContext as(String user) {
-        return new CallContext(false, null, 0, "10.0.0.1:4711", user.isEmpty() ? null : user);
+        return new CallContext(
+                new Caller(Caller.Kind.CLIENT, "10.0.0.1:4711", null, user.isEmpty() ? null : user), false, 0);
     }
 
     private static PutRequest largeKey(String prefix) {

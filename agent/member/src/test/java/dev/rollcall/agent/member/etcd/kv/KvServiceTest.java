@@ -514,7 +514,7 @@ class KvServiceTest {
     @Test
     void callsThatRequireLeaderFailWithoutOne() {
         local.member.soft = new SoftState(FakeMember.TERM, 0, Role.FOLLOWER);
-        CallContext requiring = new CallContext(true, null, 0, "test");
+        CallContext requiring = new CallContext(new Caller(Caller.Kind.CLIENT, "test", null, null), true, 0);
         byte[] serializable = rangeOf("a").setSerializable(true).build().toByteArray();
         assertError(EtcdError.NO_LEADER, local.fail(EtcdMethod.RANGE, serializable, requiring));
         assertEquals(0, range(rangeOf("a").setSerializable(true)).getCount());

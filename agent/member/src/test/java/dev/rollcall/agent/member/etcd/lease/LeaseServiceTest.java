@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.base.store.StoreIds;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.member.etcd.FakeMember;
@@ -273,7 +274,7 @@ class LeaseServiceTest {
     @Test
     void streamThatRequiresLeaderEndsWithoutOne() {
         TestSink sink = new TestSink();
-        CallContext requiring = new CallContext(true, null, 0, "test");
+        CallContext requiring = new CallContext(new Caller(Caller.Kind.CLIENT, "test", null, null), true, 0);
         local.open(EtcdMethod.LEASE_KEEP_ALIVE, requiring, sink);
         local.member.soft = new SoftState(FakeMember.TERM, 0, Role.FOLLOWER);
         assertError(EtcdError.NO_LEADER, sink.error());

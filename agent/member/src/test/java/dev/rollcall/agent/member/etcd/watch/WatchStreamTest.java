@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.call.Caller;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.call.StreamCall;
 import dev.rollcall.agent.member.etcd.FakeMember;
@@ -82,7 +83,10 @@ class WatchStreamTest {
         var asking = watch("any").setRangeEnd(bytes("any")).setUnknownFields(PrivateField.ADMISSION.with(1));
         for (int i = 0; i <= AdmissionQueue.MAX_SLOTS; i++) {
             sinks.add(new TestSink());
-            streams.add(local.open(EtcdMethod.WATCH, new CallContext(false, null, 0, "10.0.0.1:" + i), sinks.get(i)));
+            streams.add(local.open(
+                    EtcdMethod.WATCH,
+                    new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.1:" + i, null, null), false, 0),
+                    sinks.get(i)));
             local.send(
                     streams.get(i),
                     WatchRequest.newBuilder().setCreateRequest(asking).build());
@@ -92,7 +96,8 @@ class WatchStreamTest {
         TestSink last = sinks.get(AdmissionQueue.MAX_SLOTS);
         while (local.member.longWaits.get() == 0) {
             for (int i = 0; i < AdmissionQueue.MAX_SLOTS; i++) {
-                CallContext caller = new CallContext(false, null, 0, "10.0.0.1:" + i);
+                CallContext caller =
+                        new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.1:" + i, null, null), false, 0);
                 local.call(
                         EtcdMethod.RANGE,
                         RangeRequest.newBuilder().setKey(bytes("k")).build(),
@@ -656,7 +661,10 @@ class WatchStreamTest {
     @Test
     void endsStreamThatRequiresLeaderAfterLoss() {
         TestSink requiring = new TestSink();
-        local.open(EtcdMethod.WATCH, new CallContext(true, null, 0, "test"), requiring);
+        local.open(
+                EtcdMethod.WATCH,
+                new CallContext(new Caller(Caller.Kind.CLIENT, "test", null, null), true, 0),
+                requiring);
         local.member.soft = new SoftState(FakeMember.TERM, 0, Role.FOLLOWER);
         assertError(EtcdError.NO_LEADER, requiring.error());
         assertFalse(sink.ended.isDone());
