@@ -202,7 +202,7 @@ final class BlockingEtcdClient implements AutoCloseable {
         } else if (EtcdError.USER_NOT_FOUND.matches(error)) {
             text = error.text() + ": create it with 'rollcall auth grant-service' or 'etcdctl user add'";
         } else if (error.code() == GrpcStatus.UNIMPLEMENTED && error.text().contains("rollcallpb")) {
-            text = "this store has no long-lived tokens: they need voters of this version of Rollcall, not etcd";
+            text = "this store has no long-lived tokens: they need voters of Rollcall, not etcd";
         } else if (isUntrusted(error.text())) {
             text = error.text() + "; give the server's CA with " + caOption;
         }

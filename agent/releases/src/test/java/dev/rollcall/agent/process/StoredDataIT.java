@@ -103,7 +103,9 @@ class StoredDataIT {
                         assertTrue(Files.readString(services).contains("added"));
                         StoredData.put(agent, "/v1/agent/service/deregister/added", "");
                         assertContains(
-                                "services.json", new JsonObject(saved), new JsonObject(Files.readString(services)));
+                                "services.json",
+                                withOneListOfChecks(new JsonObject(saved)),
+                                new JsonObject(Files.readString(services)));
                     }
                     if (restarted && StoredRouting.isIn(expected)) {
                         StoredRouting.assertLinkResumes(agent, west);
@@ -116,11 +118,26 @@ class StoredDataIT {
                     agent.terminate();
                     String merged = Files.readString(services)
                             .replace("127.0.0.1:" + agent.clientPort(), "127.0.0.1:" + expected.getInteger("port"));
-                    assertContains(StoredData.SERVICES, expected.getValue("merged"), new JsonObject(merged));
+                    assertContains(
+                            StoredData.SERVICES,
+                            withOneListOfChecks(expected.getJsonObject("merged")),
+                            new JsonObject(merged));
                 }
                 agent.kill();
             }
         }
+    }
+
+    /** Stored form: up to 0.5.0, the checks that set a tag have a list of their own. This build saves them after the others. */
+    private static JsonObject withOneListOfChecks(JsonObject savedServices) {
+        JsonObject copy = savedServices.copy();
+        for (Object each : copy.getJsonArray("services")) {
+            if (each instanceof JsonObject service && service.containsKey("tagChecks")) {
+                service.getJsonArray("checks").addAll(service.getJsonArray("tagChecks"));
+                service.remove("tagChecks");
+            }
+        }
+        return copy;
     }
 
     private static void awaitOwnInstance(StoreClient store, long storedRevision) {

@@ -404,7 +404,7 @@ class SessionsTest {
         assertEquals("[]", agent.get("/v1/session/list").text());
     }
 
-    /** The record is that of release 7571685, which stored {@code Checks} as {@code NodeChecks}. */
+    /** Stored form: release 7571685 stored {@code Checks} as {@code NodeChecks}. */
     @Test
     void observesTheChecksOfAStoredSessionThatItRenews() {
         check("n1", Status.PASSING);
