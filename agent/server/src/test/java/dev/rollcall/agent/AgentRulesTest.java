@@ -190,7 +190,6 @@ class AgentRulesTest {
                     "com.google.re2j..",
                     "java.lang..",
                     "java.util..",
-                    "org.apiguardian.api",
                     "org.jspecify..");
 
     @ArchTest
@@ -235,10 +234,13 @@ class AgentRulesTest {
             .dependOnClassesThat()
             .resideInAnyPackage(AGENT + "call..", "dev.rollcall.storage..");
 
+    /** The client cannot use a class of the agent. */
     @ArchTest
     static final ArchRule ONE_CLASS_REPLACES_FILES = noClasses()
             .that()
             .doNotHaveSimpleName("AtomicFile")
+            .and()
+            .resideOutsideOfPackage("dev.rollcall.client..")
             .should()
             .accessField(StandardCopyOption.class, "ATOMIC_MOVE");
 

@@ -37,7 +37,10 @@ final class Heartbeats implements SmartLifecycle {
 
     Heartbeats(Rollcall rollcall, ApplicationEventPublisher events) {
         this.events = events;
-        ((ClientInternal<?>) rollcall).onAnyChange(this::changed);
+        // A test of an application can replace the client with a mock.
+        if (rollcall instanceof ClientInternal<?> client) {
+            client.onAnyChange(this::changed);
+        }
     }
 
     @Override

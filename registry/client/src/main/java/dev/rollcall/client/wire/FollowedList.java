@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,7 @@ public final class FollowedList<T> implements EventStream.Listener {
     private final EndpointFactory<T> factory;
     private final Consumer<Listing<T>> listener;
     private final EventStream stream;
+    private final AtomicBoolean closed = new AtomicBoolean();
     private final CurrentEndpoints<T> current = new CurrentEndpoints<>(System.nanoTime());
     private final KnownList<T> known;
 
@@ -122,6 +124,9 @@ public final class FollowedList<T> implements EventStream.Listener {
 
     /** Ends the stream. The file of an evicted target is deleted, because callers can ask for any number of targets. */
     public void close(boolean evicted) {
+        if (closed.getAndSet(true)) {
+            return;
+        }
         stream.close();
         settings.agents.loop().execute(() -> {
             cacheIsObsolete = true;

@@ -99,8 +99,7 @@ final class Http2Source implements EventStream.Source {
     Future<HttpClientConnection> connect() {
         Future<HttpClientConnection> current = connection;
         if (current == null) {
-            Future<HttpClientConnection> opening =
-                    resolver.vertx.executeBlocking(this::target, false).compose(resolver::connect);
+            Future<HttpClientConnection> opening = openConnection();
             current = opening.timeout(CONNECT_TIMEOUT_MS, MILLISECONDS);
             connection = current;
             current.onSuccess(open -> open.closeHandler(v -> drop(open)).goAwayHandler(v -> drop(open)));
@@ -120,11 +119,15 @@ final class Http2Source implements EventStream.Source {
     }
 
     /** Reads the certificates for each new connection, so that replaced files need no restart. */
-    private HttpConnectOptions target() throws GeneralSecurityException {
+    private Future<HttpClientConnection> openConnection() {
         HttpConnectOptions target =
                 new HttpConnectOptions().setHost(address.host()).setPort(address.port());
         PemFiles files = resolver.options.tls();
-        return files == null ? target : target.setSsl(true).setSslOptions(tls(files));
+        return files == null
+                ? resolver.connect(target)
+                : resolver.vertx
+                        .executeBlocking(() -> tls(files), false)
+                        .compose(tls -> resolver.connect(target.setSsl(true).setSslOptions(tls)));
     }
 
     private static ClientSSLOptions tls(PemFiles files) throws GeneralSecurityException {
