@@ -12,6 +12,7 @@ import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.join.MemberDiscovery;
+import dev.rollcall.agent.join.SavedAuthentication;
 import dev.rollcall.agent.join.StoreGuard;
 import dev.rollcall.agent.join.UpstreamAddress;
 import dev.rollcall.common.crowd.Crowd;
@@ -53,7 +54,12 @@ record ClientRole(
         // The guard shares the token of the member list, so that a failover needs no login.
         Backend asAgent = AgentRole.as(config.auth().agent(), upstream);
         AuthenticatedBackend login = asAgent instanceof AuthenticatedBackend user ? user : null;
-        StoreGuard guard = new StoreGuard(vertx, upstream, known, to -> login == null ? to : login.via(to));
+        StoreGuard guard = new StoreGuard(
+                vertx,
+                upstream,
+                known,
+                to -> login == null ? to : login.via(to),
+                SavedAuthentication.ifEnabled(config));
         upstream.admitBy(guard);
         MemberDiscovery members = new MemberDiscovery(vertx, upstream, asAgent, guard, isSelf);
         // A member closes a connection whose responses are not read in time, which clients can cause.

@@ -90,7 +90,6 @@ final class Discovery {
     private static final String SAVED_SERVICES = "services.json";
     private static final String USED_SERVICES = "used-services";
     private static final String SAVED_LISTS = "saved-lists";
-    private static final String SAVED_AUTHENTICATION = "authentication.json";
     /** Lookups of this many checks that are registered at runtime can run in parallel. */
     private static final int RUNTIME_CHECKS = 8;
 
@@ -166,7 +165,7 @@ final class Discovery {
         } else {
             Path data = config.storage().dataDir();
             ListOwner owner = new ListOwner(config, gate, role::reachAnyMember, FirstList::isRefusal);
-            SavedAuthentication.keep(vertx, data.resolve(SAVED_AUTHENTICATION), owner.name(), ofAgent.authentication());
+            SavedAuthentication.keep(vertx, config, ofAgent.authentication());
             this.savedLists = new SavedLists(table, data.resolve(SAVED_LISTS), owner);
         }
         this.catalog = catalog(vertx, config, role, users, table);

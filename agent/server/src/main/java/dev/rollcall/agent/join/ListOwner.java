@@ -22,6 +22,10 @@ public record ListOwner(AgentConfig config, Gate gate, Supplier<Future<?>> anyMe
         implements SavedLists.Owner {
     @Override
     public String name() {
+        return nameOf(config);
+    }
+
+    static String nameOf(AgentConfig config) {
         return JsonArray.of(
                         String.join(",", new TreeSet<>(config.cluster().join())),
                         user(config.auth().agent()),

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.join;
 
+import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.discovery.access.AuthenticationState;
 import dev.rollcall.common.file.AtomicFile;
 import dev.rollcall.common.file.PrivateFiles;
@@ -9,6 +10,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,31 +29,37 @@ public final class SavedAuthentication {
     /** What the file says; null if it does not count. */
     private @Nullable Boolean written;
 
-    private SavedAuthentication(Path file, String owner) {
-        this.file = file;
-        this.owner = owner;
+    private SavedAuthentication(AgentConfig config) {
+        this.file = config.storage().dataDir().resolve("authentication.json");
+        this.owner = ListOwner.nameOf(config);
+    }
+
+    /** Returns the file if it says that authentication is enabled, otherwise null. Blocks. */
+    public static @Nullable Path ifEnabled(AgentConfig config) {
+        SavedAuthentication saved = new SavedAuthentication(config);
+        return Boolean.TRUE.equals(saved.read()) ? saved.file : null;
     }
 
     /** Gives the state the saved answer, which blocks, and saves all later ones. */
-    public static void keep(Vertx vertx, Path file, String owner, AuthenticationState state) {
-        SavedAuthentication saved = new SavedAuthentication(file, owner);
-        saved.read(state);
+    public static void keep(Vertx vertx, AgentConfig config, AuthenticationState state) {
+        SavedAuthentication saved = new SavedAuthentication(config);
+        Optional.ofNullable(saved.read()).ifPresent(state::assume);
         state.saveWith(enabled -> {
             saved.latest = enabled;
             var unused = vertx.executeBlocking(Executors.callable(saved::write), false);
         });
     }
 
-    private synchronized void read(AuthenticationState state) {
+    private synchronized @Nullable Boolean read() {
         try {
             String text = Files.readString(file);
             if (text.equals(encode(true)) || text.equals(encode(false))) {
                 written = text.equals(encode(true));
-                state.assume(written);
             }
         } catch (IOException missing) {
             log.debug("no saved state of authentication: {}", missing.toString());
         }
+        return written;
     }
 
     private String encode(boolean enabled) {

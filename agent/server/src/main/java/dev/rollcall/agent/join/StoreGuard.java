@@ -12,7 +12,9 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -42,14 +44,25 @@ public final class StoreGuard implements Admission {
     /** Endpoints of {@code --join} that have responded as a member of the followed store, with its id. */
     private final Map<Endpoint, Long> confirmed = new HashMap<>();
 
+    private final @Nullable Path savedAuthentication;
+    /** Endpoints that are refused because their store lacks the users that an earlier run of this agent has seen. */
+    private final Set<Endpoint> withoutUsers = new HashSet<>();
+
     private Set<Endpoint> reported = Set.of();
     private long reviews;
 
     /**
      * @param join the endpoints that the operator has named
      * @param asAgent adds the credentials of this agent
+     * @param savedAuthentication the file that says that the store of the last run had authentication; null if it had none
      */
-    public StoreGuard(Vertx vertx, Upstream upstream, List<Endpoint> join, UnaryOperator<Backend> asAgent) {
+    public StoreGuard(
+            Vertx vertx,
+            Upstream upstream,
+            List<Endpoint> join,
+            UnaryOperator<Backend> asAgent,
+            @Nullable Path savedAuthentication) {
+        this.savedAuthentication = savedAuthentication;
         this.context = vertx.getOrCreateContext();
         this.upstream = upstream;
         this.join = join;
@@ -62,7 +75,7 @@ public final class StoreGuard implements Admission {
         context.runOnContext(v -> query(endpoint, connection)
                 .compose(
                         this::admit,
-                        cause -> isLost(cause) || reported.contains(endpoint)
+                        cause -> isLost(cause) || reported.contains(endpoint) || withoutUsers.contains(endpoint)
                                 ? Future.failedFuture(cause)
                                 : Future.succeededFuture())
                 .onComplete(result));
@@ -206,6 +219,31 @@ public final class StoreGuard implements Admission {
 
     /** Completes on the loop of this guard, also if a login that another loop has started completes the calls. */
     private Future<StoreView> query(Endpoint endpoint, Backend backend) {
-        return VertxEventLoop.completeOn(context, StoreView.query(endpoint, asAgent.apply(backend)));
+        return VertxEventLoop.completeOn(context, StoreView.query(endpoint, asAgent.apply(backend)))
+                .compose(view -> requireUsers(view, backend).map(view));
+    }
+
+    /** A restart accepts a newly founded store, unless the agent would lose its authentication by that. */
+    private Future<Void> requireUsers(StoreView view, Backend backend) {
+        StoreView followed = choice.followed();
+        boolean inDoubt =
+                savedAuthentication != null && view.beganEmpty() && (followed == null || !view.continues(followed));
+        Future<Boolean> users =
+                inDoubt ? VertxEventLoop.completeOn(context, StoreView.knowsUsers(backend)) : Future.succeededFuture(true);
+        return users.compose(known -> {
+            if (known) {
+                withoutUsers.remove(view.endpoint());
+                return Future.succeededFuture();
+            }
+            if (withoutUsers.add(view.endpoint())) {
+                log.warn(
+                        "the store at {} shows no users, but the store of this agent had authentication: this agent keeps its lists"
+                                + " and waits. Start the voters with their data directories, or restore a backup; to use the store"
+                                + " without authentication, delete {} and restart this agent",
+                        view,
+                        savedAuthentication);
+            }
+            return Future.failedFuture("belongs to another store, which has no users");
+        });
     }
 }

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.join;
 
+import com.google.protobuf.ByteString;
+import dev.rollcall.agent.api.http.StoreErrors;
 import dev.rollcall.agent.base.Requests;
 import dev.rollcall.agent.base.store.PrivateField;
 import dev.rollcall.agent.base.store.StoreIds;
@@ -8,8 +10,10 @@ import dev.rollcall.agent.call.CallContext;
 import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.client.Endpoint;
 import dev.rollcall.agent.member.membership.ClusterIdentity;
+import dev.rollcall.storage.api.AuthStatusResponse;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberListResponse;
+import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
 import java.util.List;
@@ -27,6 +31,27 @@ record StoreView(Endpoint endpoint, StatusResponse status, List<Member> members)
                 .compose(both -> Requests.parseResponse(StatusResponse.parser(), status.result()))
                 .compose(parsed -> Requests.parseResponse(MemberListResponse.parser(), members.result())
                         .map(list -> new StoreView(endpoint, parsed, list.getMembersList())));
+    }
+
+    /**
+     * Asks whether a store has or has had users. Only a store with disabled authentication needs a quorum for that.
+     *
+     * @param anonymous a connection to the store, without the credentials of this agent
+     */
+    static Future<Boolean> knowsUsers(Backend anonymous) {
+        RangeRequest read = RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("rollcall"))
+                .setSerializable(true)
+                .build();
+        return anonymous
+                .unary(EtcdMethod.RANGE, read.toByteArray(), CONTEXT)
+                .compose(allowed -> anonymous
+                        .unary(EtcdMethod.AUTH_STATUS, new byte[0], CONTEXT)
+                        .compose(response -> Requests.parseResponse(AuthStatusResponse.parser(), response))
+                        .map(auth -> auth.getAuthRevision() > 1)
+                        .otherwise(StoreErrors::isDenied))
+                .recover(cause ->
+                        StoreErrors.isDenied(cause) ? Future.succeededFuture(true) : Future.failedFuture(cause));
     }
 
     long clusterId() {
@@ -61,7 +86,12 @@ record StoreView(Endpoint endpoint, StatusResponse status, List<Member> members)
 
     /** Whether this store began empty, and is not that of an earlier view. A store that does not tell its origin counts while it is empty. */
     boolean isNewSince(StoreView earlier) {
-        return (isFounded() || isEmpty()) && !continues(earlier);
+        return beganEmpty() && !continues(earlier);
+    }
+
+    /** Whether this store is not the result of a restore. */
+    boolean beganEmpty() {
+        return isFounded() || isEmpty();
     }
 
     private boolean isFounded() {
@@ -70,7 +100,7 @@ record StoreView(Endpoint endpoint, StatusResponse status, List<Member> members)
 
     /** Whether a store that is founded again would look the same, and a later view of this one may not. */
     boolean isAnonymous() {
-        return storeId() == 0 && (isFounded() || isEmpty());
+        return storeId() == 0 && beganEmpty();
     }
 
     /** Whether both belong to one cluster. Without the ids of the stores, the members decide. */

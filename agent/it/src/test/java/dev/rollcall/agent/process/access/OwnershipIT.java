@@ -729,6 +729,35 @@ class OwnershipIT {
     }
 
     @Test
+    void restartedAgentThatHadAuthenticationUsesNoStoreWithoutUsers() throws Exception {
+        AgentProcess n1 = startVoter();
+        setUpUsers();
+        AgentProcess agent = startSidecar();
+        String register = Callers.register("payments", "p1");
+        expect(200, Who.LOCAL, sidecar, register);
+        restartAlone(agent, n1, "\"enabled\":true");
+        agent.terminate();
+
+        Path data = Files.move(directory.resolve("n1"), directory.resolve("unmounted"));
+        AgentProcess empty = startVoter("--initial-cluster-token=another");
+        agent.start();
+        agent.await("refuses the store", () -> agent.log().contains("delete " + directory.resolve("sidecar")));
+        expect(401, Who.ANONYMOUS, sidecar, register);
+        assertFalse(expect(200, Who.LOCAL, voter, "GET /v1/services").contains("payments"));
+
+        // A store whose operator has disabled authentication is used.
+        agent.terminate();
+        empty.kill();
+        Files.move(directory.resolve("n1"), directory.resolve("empty"));
+        Files.move(data, directory.resolve("n1"));
+        n1.start();
+        callers.awaitStatus(200, Who.LOCAL, voter, "GET /readyz");
+        callers.etcd(token("root"), voter, "auth/disable", "{}");
+        agent.start();
+        callers.awaitStatus(200, Who.ANONYMOUS, sidecar, register);
+    }
+
+    @Test
     void savedListsServeAGatewayWithALongLivedToken() {
         AgentProcess n1 = startVoter();
         setUpUsers();
