@@ -214,9 +214,10 @@ public record ExternalService(
      * @param stored the instance of the previous definition, whose override and health continue; null for none
      */
     public Instance instanceAfter(@Nullable Instance stored) {
+        ServiceDefinition served = SavedDefinitions.served(definition);
         InstanceDetails earlier = stored == null ? InstanceDetails.NONE : stored.details();
         List<CheckSummary> checks = new ArrayList<>();
-        for (CheckDefinition check : definition.checks()) {
+        for (CheckDefinition check : served.checks()) {
             if (check.setsTag()) {
                 continue;
             }

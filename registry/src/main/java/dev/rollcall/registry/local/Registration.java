@@ -314,7 +314,7 @@ final class Registration {
 
     /** Starts or changes an external service. No record is written between the change of its checks and their fixed statuses. */
     void defineExternal(ExternalService service) {
-        ServiceDefinition stored = service.definition();
+        ServiceDefinition stored = SavedDefinitions.served(service.definition());
         modes.setRegistrationUser(service.user());
         reconciler.batch(() -> {
             setNode(NodeHealth.of(service.nodeState(), true, false));
@@ -341,12 +341,6 @@ final class Registration {
         if (moved || !isStarted()) {
             HostPort.problemOf(String.valueOf(updated.address()))
                     .ifPresent(problem -> LOG.warn("{}/{} {}", updated.name(), updated.id(), problem));
-        }
-        if (!isStarted() || !updated.equals(definition)) {
-            updated.attributes()
-                    .warmUp()
-                    .problemWith(updated.weight())
-                    .ifPresent(problem -> LOG.warn("{}/{}: {}", updated.name(), updated.id(), problem));
         }
         if (!updated.equals(definition)) {
             if (moved && isStarted()) {

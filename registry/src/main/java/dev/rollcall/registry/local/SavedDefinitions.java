@@ -23,14 +23,25 @@ final class SavedDefinitions {
     /** @throws InvalidServiceException if the service has no name or no id */
     static ServiceDefinition service(JsonObject saved) {
         try {
-            return DefinitionJson.decode(saved).requireUsableAddress();
+            return DefinitionJson.decode(saved).requireUsable();
         } catch (InvalidServiceException | IllegalArgumentException invalid) {
-            String reason = "not valid, register the service again: " + invalid.getMessage();
-            CheckAction refused = new CheckAction.Refused(CheckAction.Type.TTL, reason, saved.encode(), true);
-            return validPart(saved)
-                    .withChecks(List.of(critical(refused).build()))
-                    .withCheckIds();
+            return refused(validPart(saved), saved, invalid);
         }
+    }
+
+    /** Returns the definition that is checked in place of a stored external one. */
+    static ServiceDefinition served(ServiceDefinition stored) {
+        try {
+            return stored.requireUsable();
+        } catch (InvalidServiceException invalid) {
+            return refused(stored, DefinitionJson.encode(stored), invalid);
+        }
+    }
+
+    private static ServiceDefinition refused(ServiceDefinition shown, JsonObject saved, RuntimeException invalid) {
+        String reason = "not valid, register the service again: " + invalid.getMessage();
+        CheckAction refused = new CheckAction.Refused(CheckAction.Type.TTL, reason, saved.encode(), true);
+        return shown.withChecks(List.of(critical(refused).build())).withCheckIds();
     }
 
     /** Returns the service with each field that is valid, so that its owner and operators recognize it. */

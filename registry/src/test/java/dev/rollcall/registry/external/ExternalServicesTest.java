@@ -84,6 +84,37 @@ class ExternalServicesTest {
     }
 
     @Test
+    void storedDefinitionThatWouldBeRefusedIsCriticalUntilItIsReplaced() throws IOException {
+        Agent agent = cluster.start("first");
+        ServiceDefinition valid = ServiceDefinition.named("db")
+                .id("d1")
+                .address("10.0.0.9")
+                .port(5432)
+                .withoutPortCheck()
+                .build();
+        ExternalService usable = new ExternalService(valid, "rds", "", "");
+        assertEquals(Status.PASSING, Await.value(register(agent, usable)).status());
+        String wildcard = usable.encode().replace("10.0.0.9", "0.0.0.0");
+        cluster.store.put(usable.key(), wildcard);
+
+        elect("second");
+        cluster.advance(ofSeconds(3));
+
+        assertEquals(Status.CRITICAL, status());
+        String reason = cluster.stored("db", "d1").details().reason();
+        assertTrue(reason.contains("wildcard address 0.0.0.0"), reason);
+        assertEquals(
+                wildcard,
+                Await.value(agent.call(at -> at.external.find("db", "d1")))
+                        .orElseThrow()
+                        .encode());
+
+        Await.value(register(agent, usable));
+        cluster.advance(ofSeconds(3));
+        assertEquals(Status.PASSING, status());
+    }
+
+    @Test
     void takeoverWritesNothingAndAReplacedCheckerCannotWrite() throws IOException {
         Agent first = elect("first");
         assertEquals(

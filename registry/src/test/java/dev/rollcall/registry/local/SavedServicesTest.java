@@ -193,6 +193,22 @@ class SavedServicesTest {
         assertFalse(Files.readString(later).contains(wrong));
     }
 
+    @Test
+    void warmUpWithTooSmallAWeightIsCritical() throws IOException {
+        Path file = directory.resolve("services.json");
+        ServiceDefinition light =
+                WEB.toBuilder().weight(5).warmUp(Duration.ofMinutes(1)).build();
+        Await.value(start(1, file, false).services().registrar().register(light, false, ""));
+
+        LocalServices second = start(2, Files.copy(file, directory.resolve("later.json")), false)
+                .services();
+
+        awaitStatus(Status.CRITICAL, 2);
+        assertRefused(
+                "weights of at least 10",
+                Await.value(second.instances().list()).get(0).checks());
+    }
+
     private static void assertRefused(String reason, List<CheckView> checks) {
         assertEquals(
                 List.of(Status.CRITICAL), checks.stream().map(CheckView::status).toList());

@@ -156,9 +156,10 @@ public record ServiceDefinition(
     /**
      * Returns this definition, for a new registration. A stored one is not tested, so that it still opens.
      *
-     * @throws InvalidServiceException if clients cannot use its address
+     * @throws InvalidServiceException if clients cannot use its address, or its weight is too small for its warm-up
      */
-    public ServiceDefinition requireUsableAddress() {
+    public ServiceDefinition requireUsable() {
+        attributes.warmUp().problemWith(weight).ifPresent(problem -> check(false, problem));
         Optional.ofNullable(address)
                 .flatMap(HostPort::problemOf)
                 .ifPresent(problem -> check(false, name + " " + problem));

@@ -81,7 +81,7 @@ public final class ServiceBody {
                         .withPorts(NamedPorts.usable(attributes.getValue(Attributes.PORTS)))
                         .withConsulExtension(attributes.isEmpty() ? "" : attributes.encode()))
                 .build()
-                .requireUsableAddress();
+                .requireUsable();
     }
 
     /** Returns the default id of a check of a service, counted from 1. */

@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Parses an entry of the services file, which is also the body of a registration. Errors name line and column. */
@@ -99,12 +98,8 @@ public record ServiceConfig(boolean mayReadFiles) {
             for (YamlNode.Entry entry : mapping.entries().values()) {
                 apply(service, mapping, entry);
             }
-            ServiceDefinition built = service.build().requireUsableAddress();
+            ServiceDefinition built = service.build().requireUsable();
             requireDefaultPort(mapping, name);
-            Optional<String> problem = built.attributes().warmUp().problemWith(built.weight());
-            if (problem.isPresent()) {
-                throw new InvalidServiceException(problem.get());
-            }
             return built;
         } catch (InvalidServiceException e) {
             throw new ConfigException(mapping.place() + ": " + e.getMessage());

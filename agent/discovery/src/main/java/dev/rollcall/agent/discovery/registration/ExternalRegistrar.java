@@ -190,7 +190,7 @@ public final class ExternalRegistrar {
             ServiceDefinition given = request.serviceAfter(earlier.map(ExternalService::definition));
             ServiceDefinition definition = given.toBuilder().id(id).build();
             if (!host.address().isEmpty()) {
-                definition = definition.at(host.address()).requireUsableAddress();
+                definition = definition.at(host.address()).requireUsable();
             }
             return new ExternalService(definition, name, host.address(), permit.userOrAgent(), host.state());
         }

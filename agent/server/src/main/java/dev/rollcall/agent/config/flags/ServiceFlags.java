@@ -104,11 +104,7 @@ record ServiceFlags(Settings settings, @Nullable String defaultAddress, String z
             }
             labels(service);
             checks().forEach(service::check);
-            ServiceDefinition built = service.build().requireUsableAddress();
-            built.attributes().warmUp().problemWith(built.weight()).ifPresent(problem -> {
-                throw new InvalidServiceException(problem);
-            });
-            return built;
+            return service.build().requireUsable();
         } catch (InvalidServiceException e) {
             throw new ConfigException(name.origin() + " " + name.value() + ": " + e.getMessage());
         }
