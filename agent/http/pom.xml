@@ -78,6 +78,11 @@
       </activation>
       <dependencies>
         <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-dns</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>ch.qos.logback</groupId>
           <artifactId>logback-classic</artifactId>
           <scope>test</scope>

@@ -25,6 +25,7 @@ import dev.rollcall.agent.discovery.definition.ServiceSource;
 import dev.rollcall.agent.discovery.registration.Registrar;
 import dev.rollcall.agent.dns.DnsAccess;
 import dev.rollcall.agent.dns.DnsServer;
+import dev.rollcall.agent.dns.JsonLookup;
 import dev.rollcall.agent.eureka.EurekaRoutes;
 import dev.rollcall.agent.grpc.CallHandler;
 import dev.rollcall.agent.grpc.ServiceRegistry;
@@ -245,7 +246,13 @@ final class Discovery {
                 services.site(),
                 services.handover());
         DiscoveryRoutes lists = new DiscoveryRoutes(
-                ownViews, registrar, catalog, names, view, DiscoveryRoutes.Limits.of(maxWaiting), gate);
+                ownViews,
+                registrar,
+                catalog,
+                new JsonLookup(table, names)::resolve,
+                view,
+                DiscoveryRoutes.Limits.of(maxWaiting),
+                gate);
         HistoryRoutes historyRoutes = new HistoryRoutes(history.reader(), gate);
         var consulViews =
                 new ConsulRoutes.Views(table, table.sites(), table.uses(), services.instances(), services.node());

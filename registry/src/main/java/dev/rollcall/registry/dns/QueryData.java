@@ -80,7 +80,7 @@ final class QueryData {
     }
 
     boolean hasTag(String tag) {
-        return !sites.links().isEmpty() || read("tag ", tag, catalog::hasTag);
+        return !sites.links().isEmpty() || read("tag ", DnsQuery.unescaped(tag), catalog::hasTag);
     }
 
     @SuppressWarnings("unchecked") // the kind decides the type

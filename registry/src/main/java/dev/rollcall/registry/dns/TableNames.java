@@ -9,6 +9,7 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -16,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Indexes the addresses and the tags of a snapshot, each on the first query that needs it. */
-record TableNames(Supplier<TableSnapshot> table) implements DnsCatalog {
+public record TableNames(Supplier<TableSnapshot> table) implements DnsCatalog {
     private static final SnapshotIndex<Map<String, List<Instance>>> BY_ADDRESS = new SnapshotIndex<>(TableNames::index);
     private static final SnapshotIndex<Set<String>> TAGS = new SnapshotIndex<>(TableNames::tags);
 
@@ -27,7 +28,7 @@ record TableNames(Supplier<TableSnapshot> table) implements DnsCatalog {
 
     @Override
     public Future<Boolean> hasTag(String tag) {
-        return Future.succeededFuture(TAGS.of(table.get()).contains(tag));
+        return Future.succeededFuture(TAGS.of(table.get()).contains(tag.toLowerCase(Locale.ROOT)));
     }
 
     private static Map<String, List<Instance>> index(TableSnapshot snapshot) {
@@ -36,7 +37,7 @@ record TableNames(Supplier<TableSnapshot> table) implements DnsCatalog {
             for (Instance instance : service.instances()) {
                 byte[] address = NetUtil.createByteArrayFromIpAddressString(instance.address());
                 if (address != null) {
-                    String canonical = DnsRecord.canonical(address);
+                    String canonical = NetUtil.bytesToIpAddress(address);
                     String key = canonical.equals(instance.address()) ? instance.address() : canonical;
                     index.computeIfAbsent(key, ignored -> new ArrayList<>(1)).add(instance);
                 }
@@ -49,9 +50,7 @@ record TableNames(Supplier<TableSnapshot> table) implements DnsCatalog {
         return snapshot.services().stream()
                 .flatMap(service -> service.instances().stream())
                 .flatMap(instance -> Stream.concat(instance.tags().stream(), instance.ports().keySet().stream()))
-                .distinct()
-                .filter(DnsRecord::isDomainName)
-                .map(DnsQuery::normalizedName)
+                .map(tag -> tag.toLowerCase(Locale.ROOT))
                 .collect(Collectors.toSet());
     }
 }

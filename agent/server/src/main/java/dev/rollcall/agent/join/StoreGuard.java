@@ -228,8 +228,9 @@ public final class StoreGuard implements Admission {
         StoreView followed = choice.followed();
         boolean inDoubt =
                 savedAuthentication != null && view.beganEmpty() && (followed == null || !view.continues(followed));
-        Future<Boolean> users =
-                inDoubt ? VertxEventLoop.completeOn(context, StoreView.knowsUsers(backend)) : Future.succeededFuture(true);
+        Future<Boolean> users = inDoubt
+                ? VertxEventLoop.completeOn(context, StoreView.knowsUsers(backend))
+                : Future.succeededFuture(true);
         return users.compose(known -> {
             if (known) {
                 withoutUsers.remove(view.endpoint());

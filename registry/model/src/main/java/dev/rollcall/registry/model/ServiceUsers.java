@@ -1,6 +1,5 @@
 package dev.rollcall.registry.model;
 
-import dev.rollcall.common.crowd.Crowd;
 import io.vertx.core.json.JsonObject;
 import java.util.Comparator;
 import java.util.Map;
@@ -20,7 +19,7 @@ public record ServiceUsers(long agents, Map<String, Long> popular, long others) 
     /** Lies among the keys of the {@link SiteDirectory}. */
     public static final String KEY = InstanceRecord.INSTANCES + ".users";
 
-    /** So many agents can probe one endpoint at the shortest interval; see {@link Crowd#endpointProbeMs}. */
+    /** So many agents can probe one endpoint at the shortest interval; see {@code Crowd.endpointProbeMs}. */
     public static final int FEW = 128;
 
     private static final int MAX_POPULAR = 200;

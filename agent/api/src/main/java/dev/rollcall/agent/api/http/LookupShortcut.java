@@ -43,7 +43,7 @@ public final class LookupShortcut implements Handler<HttpServerRequest> {
         this.route = route;
         this.others = others;
         this.router = Router.router(vertx);
-        OperatorRoutes.mountUrlCheck(router).handler(new HostHeaderFilter(hostNames));
+        Parameters.mountUrlCheck(router).handler(new HostHeaderFilter(hostNames));
         guard.accept(router);
         route.mount().accept(router);
     }

@@ -9,7 +9,6 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
@@ -107,32 +106,11 @@ public final class OperatorRoutes {
 
     /** Mounts the routes that work without a store and accept any host name, for health probes and metrics. */
     private static void mountAlways(Vertx vertx, Router router, BackendHealth health, Metrics metrics) {
-        mountUrlCheck(router);
+        Parameters.mountUrlCheck(router);
         new HealthRoutes(health, metrics).mountOn(router);
         router.route("/version").handler(AllowedMethods.only("GET", context -> version(health, context)));
         MetricsPage page = new MetricsPage(vertx, metrics::page);
         router.route("/metrics").handler(AllowedMethods.only("GET,HEAD", context -> metrics(page, context)));
-    }
-
-    /** Mounts the first route of each router, and returns it. */
-    static Route mountUrlCheck(Router router) {
-        router.errorHandler(400, OperatorRoutes::malformedUrl);
-        return router.route().handler(OperatorRoutes::requireParameters);
-    }
-
-    /** Decodes the parameters first, because an error in lazy decoding would occur in the middle of a handler. */
-    private static void requireParameters(RoutingContext context) {
-        try {
-            context.request().params();
-        } catch (IllegalArgumentException malformed) {
-            malformedUrl(context);
-            return;
-        }
-        context.next();
-    }
-
-    private static void malformedUrl(RoutingContext context) {
-        Problem.send(context, 400, "the URL is malformed: % must be followed by two hexadecimal digits");
     }
 
     /** Returns the versions. A client agent returns those of its upstream member, which may be any etcd release. */

@@ -4,6 +4,8 @@ import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.base.Booleans;
 import dev.rollcall.agent.base.Spelling;
 import io.vertx.core.MultiMap;
+import io.vertx.ext.web.Route;
+import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.Locale;
@@ -148,5 +150,26 @@ public record Parameters(List<String> single, List<String> repeatable, List<Stri
 
     private static RejectedException invalid(String name) {
         return new RejectedException(400, "Invalid value for ?" + name + ": use true or false");
+    }
+
+    /** Mounts the first route of a router, which refuses a malformed URL, and returns it. */
+    public static Route mountUrlCheck(Router router) {
+        router.errorHandler(400, Parameters::malformedUrl);
+        return router.route().handler(Parameters::requireParameters);
+    }
+
+    /** Decodes the parameters first, because an error in lazy decoding would occur in the middle of a handler. */
+    private static void requireParameters(RoutingContext context) {
+        try {
+            context.request().params();
+        } catch (IllegalArgumentException malformed) {
+            malformedUrl(context);
+            return;
+        }
+        context.next();
+    }
+
+    private static void malformedUrl(RoutingContext context) {
+        Problem.send(context, 400, "the URL is malformed: % must be followed by two hexadecimal digits");
     }
 }

@@ -26,9 +26,6 @@ import dev.rollcall.agent.discovery.registration.Registrar;
 import dev.rollcall.agent.http.discovery.EventEncoder.Quality;
 import dev.rollcall.common.text.Labels;
 import dev.rollcall.registry.check.ProbeProblems;
-import dev.rollcall.registry.dns.DnsAnswer;
-import dev.rollcall.registry.dns.DnsResolver;
-import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.local.Handover;
 import dev.rollcall.registry.local.LocalInstances;
 import dev.rollcall.registry.local.SiteGuard;
@@ -40,8 +37,6 @@ import dev.rollcall.registry.table.ServiceView;
 import dev.rollcall.registry.table.Suspects;
 import dev.rollcall.registry.table.TableStatus;
 import dev.rollcall.registry.table.Targets;
-import io.netty.handler.codec.dns.DnsRecordType;
-import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
@@ -61,7 +56,6 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * Routes of the discovery API: {@code /v1/services} and {@code /v1/services/{name}} (JSON or event stream), {@code
@@ -80,11 +74,6 @@ public final class DiscoveryRoutes {
 
     private static final long HEARTBEAT_MS = 15_000;
 
-    /** Record types supported by {@code /resolve}. */
-    private static final List<DnsRecordType> TYPES = Stream.of("A", "AAAA", "SRV", "TXT", "PTR", "NS", "SOA")
-            .map(DnsRecordType::valueOf)
-            .toList();
-
     private static final Parameters TARGET = Parameters.of("filter").andRepeatable(Target.PARAMETERS);
     private static final Parameters LOOKUP = TARGET.and("all", "standby");
     private static final Parameters LIST = TARGET.andRepeatable(List.of(TextSearch.PARAMETER));
@@ -100,7 +89,7 @@ public final class DiscoveryRoutes {
     private final Lookup lookup;
     private final Suspects suspects;
     private final Catalog catalog;
-    private final DnsResolver dns;
+    private final Names names;
     private final AgentHandlers agent;
     private final Limits limits;
     private final Gate gate;
@@ -113,6 +102,11 @@ public final class DiscoveryRoutes {
 
     private final EventEncoder<Selection> listEvents = new EventEncoder<>("services", ResponseBodies::changes);
     private final Map<EventForm, EventEncoder<ServiceView>> serviceEvents = new ConcurrentHashMap<>();
+
+    /** Answers {@code /resolve}. */
+    public interface Names {
+        Future<JsonObject> resolve(String name, String type, ReadScope scope);
+    }
 
     /** @param heartbeatMs interval between heartbeats on an event stream */
     public record Limits(int streams, int lists, long heartbeatMs) {
@@ -133,18 +127,12 @@ public final class DiscoveryRoutes {
             Handover handover) {}
 
     public DiscoveryRoutes(
-            Views views,
-            Registrar registrar,
-            Catalog catalog,
-            DnsResolver dns,
-            AgentView agent,
-            Limits limits,
-            Gate gate) {
+            Views views, Registrar registrar, Catalog catalog, Names names, AgentView agent, Limits limits, Gate gate) {
         this.gate = gate;
         this.lookup = views.lookup();
         this.suspects = views.suspects();
         this.catalog = catalog;
-        this.dns = dns;
+        this.names = names;
         this.agent = new AgentHandlers(views, registrar, agent, catalog, lookups, gate);
         this.limits = limits;
         this.lists = new ListResponses(limits.lists());
@@ -579,37 +567,10 @@ public final class DiscoveryRoutes {
             throw new RejectedException(
                     400, "the parameter name is required, with at most 255 characters: /resolve?name=orders&type=SRV");
         }
-        DnsRecordType type = type(context.request().getParam("type", "A"));
         ReadScope scope = ReadScope.of(ApiRequest.of(context));
-        lookup.awaitStart()
-                .compose(started -> lookUp(scope.isOpen() ? dns : dns.restrictedTo(scope::allows), name, type))
-                .onSuccess(answer -> head(context, ageSeconds(context))
-                        .end(Bodies.of(context, answer.toJson().encode())))
+        names.resolve(name, context.request().getParam("type", "A"), scope)
+                .onSuccess(answer -> head(context, ageSeconds(context)).end(Bodies.of(context, answer.encode())))
                 .onFailure(context::fail);
-    }
-
-    /** A name that looks complete but has no records may be a short one: {@code orders.}, or a service named rollcall. */
-    private static Future<DnsAnswer> lookUp(DnsResolver dns, String name, DnsRecordType type) {
-        String completed = name + (name.endsWith(".") ? "" : ".") + "service." + DnsZone.DEFAULT_DOMAIN + ".";
-        return dns.lookUpShort(name, type)
-                .compose(answer -> !answer.answers().isEmpty()
-                        ? Future.succeededFuture(answer)
-                        : dns.lookUpShort(completed, type).map(service -> {
-                            boolean exists = service.code().equals(DnsResponseCode.NOERROR)
-                                    && !answer.code().equals(DnsResponseCode.NOERROR);
-                            return exists || !service.answers().isEmpty() ? service : answer;
-                        }));
-    }
-
-    /** Returns a record type by name or number. */
-    private static DnsRecordType type(String text) {
-        for (DnsRecordType type : TYPES) {
-            if (type.name().equalsIgnoreCase(text)
-                    || Integer.toString(type.intValue()).equals(text)) {
-                return type;
-            }
-        }
-        throw new RejectedException(400, "type '" + text + "' is not supported: use A, AAAA, SRV, TXT, PTR, NS or SOA");
     }
 
     private long ageSeconds(RoutingContext context) {

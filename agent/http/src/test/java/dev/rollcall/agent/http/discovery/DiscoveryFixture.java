@@ -8,6 +8,7 @@ import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.discovery.access.TestGate;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.registration.Registrar;
+import dev.rollcall.agent.dns.JsonLookup;
 import dev.rollcall.agent.grpc.ServerTransport;
 import dev.rollcall.agent.http.discovery.DiscoveryRoutes.Limits;
 import dev.rollcall.agent.keyvalue.EtcdKeyValue;
@@ -154,7 +155,7 @@ final class DiscoveryFixture implements AutoCloseable {
                         "n1",
                         ""),
                 catalog,
-                dns,
+                new JsonLookup(registry.table(), dns)::resolve,
                 new AgentView("n1", "client", () -> upstream, () -> false, detailed -> null),
                 new Limits(MAX_STREAMS, MAX_LISTS, heartbeatMs),
                 TestGate.of(vertx, backend));
