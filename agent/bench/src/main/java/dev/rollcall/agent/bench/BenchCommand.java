@@ -6,9 +6,14 @@ import dev.rollcall.agent.bench.compare.CompareCommand;
 import dev.rollcall.agent.bench.compare.DiscoveryCommand;
 import dev.rollcall.agent.bench.compare.DnsBenchmark;
 import dev.rollcall.agent.bench.compare.EnvoyCommand;
+import dev.rollcall.agent.bench.compare.EtcdToolBenchmark;
+import dev.rollcall.agent.bench.compare.NacosBenchmark;
 import dev.rollcall.agent.bench.compare.PermissionBenchmark;
+import dev.rollcall.agent.bench.compare.RealAgentsBenchmark;
 import dev.rollcall.agent.bench.compare.RegistryBenchmark;
 import dev.rollcall.agent.bench.compare.SidecarBenchmark;
+import dev.rollcall.agent.bench.compare.SitesBenchmark;
+import dev.rollcall.agent.bench.compare.SpringBenchmark;
 import dev.rollcall.agent.bench.load.ConnectionPool;
 import dev.rollcall.agent.bench.load.KeepAliveLoad;
 import dev.rollcall.agent.bench.load.KeyedRequests;
@@ -42,7 +47,12 @@ import picocli.CommandLine.Option;
             PermissionBenchmark.class,
             AgentsBenchmark.class,
             RegistryBenchmark.class,
-            SidecarBenchmark.class
+            SidecarBenchmark.class,
+            EtcdToolBenchmark.class,
+            NacosBenchmark.class,
+            RealAgentsBenchmark.class,
+            SitesBenchmark.class,
+            SpringBenchmark.class
         },
         footer = {"", "Example: rollcall bench put --clients 100 --total 100000"})
 public final class BenchCommand implements ExternalCommand {

@@ -123,6 +123,9 @@ class BenchCommandsTest {
                 "compare --etcd x --nodes 1 --only leader-killed|--only: leader-killed is not measured with these"
                         + " --nodes, see rollcall bench compare --help",
                 "compare --etcd x --rounds 0|--rounds: 1 or more expected, not 0, see rollcall bench compare --help",
+                "etcd --etcd x --store-keys 1|--store-keys needs --large-store, see rollcall bench etcd --help",
+                "real-agents --agents 25|--agents: a multiple of 10 expected, not 25, see rollcall bench real-agents --help",
+                "spring --server eureka|--server eureka needs --client eureka, see rollcall bench spring --help",
             })
     void rejectsInvalidOptions(String line, String message) {
         assertEquals(2, run(("bench " + line).split(" ", -1)));

@@ -1,13 +1,10 @@
 package dev.rollcall.agent.bench.compare;
 
-import java.io.File;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -41,7 +38,16 @@ public final class AgentsBenchmark extends ServersCommand {
     private static final double US_PER_MS = 1e3;
     private static final double US_PER_S = 1e6;
 
-    private long lost;
+    private static final List<String> FLEET_OPTIONS = List.of(
+            "-XX:+UseTransparentHugePages",
+            // Short collections only: a long pause would end the leases of all agents.
+            "-XX:+UseParallelGC",
+            "-XX:-UseAdaptiveSizePolicy",
+            "-XX:MaxTenuringThreshold=1",
+            "-XX:NewRatio=15",
+            "-XX:MetaspaceSize=256m",
+            "-XX:InitialRAMPercentage=50",
+            "-XX:MaxRAMPercentage=50");
 
     @Option(names = "--agents", paramLabel = "N", description = "client agents" + DEFAULT)
     private int agents = 1_000;
@@ -75,8 +81,8 @@ public final class AgentsBenchmark extends ServersCommand {
         double emptyMb = voters.residentMb();
         // Real agents sync their services to disks of their own.
         Path data = Directories.create(Files.isWritable(MEMORY) ? MEMORY : directory, "rollcall-agents-");
-        Process fleet = startAgents(voters, data, directory.resolve("agents.log"));
-        try {
+        try (Fleet fleet =
+                new Fleet(FLEET_OPTIONS, agents, voters.endpoints(), data, directory.resolve("agents.log"))) {
             row("Agents: %,d, instances: %,d, voters: %d", "", agents, agents * INSTANCES_PER_AGENT, nodes);
             addLine("|---|---|");
             phase(voters, fleet, "START", "start, until each agent has its lists");
@@ -86,11 +92,10 @@ public final class AgentsBenchmark extends ServersCommand {
             phase(voters, fleet, "REDEPLOY", "replacement of each instance, until each agent knows it");
             double loadedMb = voters.residentMb();
             restart(voters, fleet);
-            row("lists that lacked a healthy instance at any time", "%d", lost);
+            row("lists that lacked a healthy instance at any time", "%d", fleet.lost());
             row("memory of a voter before the restart, MB", "%.0f; %.0f without agents", loadedMb, emptyMb);
             row("CPU of the agents' process, s", "%.0f", ProcFiles.cpuUs(fleet.pid()) / US_PER_S);
         } finally {
-            fleet.destroyForcibly().onExit().join();
             Directories.delete(data);
         }
     }
@@ -99,10 +104,10 @@ public final class AgentsBenchmark extends ServersCommand {
         addLine("| " + what + " | " + figure + " |", values);
     }
 
-    private void phase(Cluster voters, Process fleet, String command, String what) throws IOException {
+    private void phase(Cluster voters, Fleet fleet, String command, String what) throws IOException {
         log(what);
         double beforeUs = voters.cpuUs();
-        row(what + ", s", "%.1f", execute(fleet, command) / NANOS_PER_S);
+        row(what + ", s", "%.1f", fleet.execute(command) / NANOS_PER_S);
         row("CPU of all voters for it, s", "%.1f", (voters.cpuUs() - beforeUs) / US_PER_S);
     }
 
@@ -115,10 +120,10 @@ public final class AgentsBenchmark extends ServersCommand {
         row("CPU of all voters at rest, ms per s", "%.0f", (voters.cpuUs() - beforeUs) / seconds / US_PER_MS);
     }
 
-    private void changes(Process fleet, String command, String users, int count)
+    private void changes(Fleet fleet, String command, String users, int count)
             throws IOException, InterruptedException {
         Percentiles.Measurement<IOException> change = () -> {
-            long nanos = execute(fleet, command);
+            long nanos = fleet.execute(command);
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
             return nanos;
         };
@@ -128,7 +133,7 @@ public final class AgentsBenchmark extends ServersCommand {
         row(what, "%.1f and %.1f", count, times.p50(), times.p99());
     }
 
-    private void restart(Cluster voters, Process fleet) throws IOException, InterruptedException {
+    private void restart(Cluster voters, Fleet fleet) throws IOException, InterruptedException {
         log("restart of all voters");
         long killedNanos = System.nanoTime();
         for (int i = 0; i < nodes; i++) {
@@ -139,51 +144,13 @@ public final class AgentsBenchmark extends ServersCommand {
         }
         TimeUnit.SECONDS.sleep(DOWN_SECONDS);
         voters.start();
-        if (execute(fleet, "RECOVER") >= TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS)) {
+        if (fleet.execute("RECOVER") >= TimeUnit.SECONDS.toNanos(RECOVERY_SECONDS)) {
             row("all voters killed and restarted, until all agents are current, s", "more than %d", RECOVERY_SECONDS);
             return;
         }
         row(
                 "all voters killed and restarted %d s later, until all agents are current, s",
                 "%.1f", DOWN_SECONDS, (System.nanoTime() - killedNanos) / NANOS_PER_S);
-        execute(fleet, "COMMON");
-    }
-
-    /** Sends a command to the process of the agents, and returns its duration in nanoseconds. */
-    private long execute(Process fleet, String command) throws IOException {
-        fleet.outputWriter(StandardCharsets.US_ASCII).append(command + "\n").flush();
-        String line = fleet.inputReader(StandardCharsets.US_ASCII).readLine();
-        if (line == null || !line.matches("\\d+ \\d+")) {
-            throw new IOException(line == null ? "their process has ended" : "unexpected output: " + line);
-        }
-        int space = line.indexOf(' ');
-        lost += Long.parseLong(line.substring(space + 1));
-        return Long.parseLong(line.substring(0, space));
-    }
-
-    private Process startAgents(Cluster voters, Path data, Path log) throws IOException {
-        // The build puts it beside the jar of this class.
-        Path fleetJar = Directories.ownJar().resolveSibling("rollcall-fleet.jar");
-        String join = voters.endpoints().stream().map(Object::toString).collect(Collectors.joining(","));
-        List<String> command = List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseTransparentHugePages",
-                // Short collections only: a long pause would end the leases of all agents.
-                "-XX:+UseParallelGC",
-                "-XX:-UseAdaptiveSizePolicy",
-                "-XX:MaxTenuringThreshold=1",
-                "-XX:NewRatio=15",
-                "-XX:MetaspaceSize=256m",
-                "-XX:InitialRAMPercentage=50",
-                "-XX:MaxRAMPercentage=50",
-                "-cp",
-                System.getProperty("java.class.path") + File.pathSeparator + fleetJar,
-                "dev.rollcall.agent.AgentFleet",
-                Integer.toString(agents),
-                join,
-                data.toString());
-        Process fleet = new ProcessBuilder(command).redirectError(log.toFile()).start();
-        Runtime.getRuntime().addShutdownHook(new Thread(fleet::destroyForcibly, "kill-agents"));
-        return fleet;
+        fleet.execute("COMMON");
     }
 }

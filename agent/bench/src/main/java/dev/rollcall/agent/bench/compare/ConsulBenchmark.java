@@ -1,7 +1,7 @@
 package dev.rollcall.agent.bench.compare;
 
 import dev.rollcall.agent.bench.compare.Datacenter.Agent;
-import dev.rollcall.agent.bench.compare.Datacenter.Response;
+import dev.rollcall.agent.bench.compare.HttpApi.Response;
 import dev.rollcall.agent.bench.load.DnsLoad;
 import dev.rollcall.agent.bench.load.HttpLoad;
 import dev.rollcall.agent.cli.CommandException;
@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -26,7 +25,6 @@ public final class ConsulBenchmark {
     /** Lets a blocking query arrive before the change that it waits for. */
     private static final int QUERY_LEAD_MS = 50;
 
-    private static final double MIB_PER_MB = 1e6 / (1 << 20);
     /** Of the first service. Consul's agent answers from its cache, as Rollcall's always does. */
     private static final String LOOKUP = "/v1/health/service/s0?passing&cached";
 
@@ -45,24 +43,24 @@ public final class ConsulBenchmark {
     public record Options(int rounds, int registrations, int restSeconds, int changes, int seconds) {}
 
     private enum Row {
-        REGISTRATIONS("registrations with a TTL check, one after the other, per s", "%,.0f"),
-        REGISTRATION_CPU("CPU of all three agents per registration, ms", "%.1f"),
-        EARLY("a registration in the second tenth, p50 ms", "%.1f"),
-        LATE("a registration in the last tenth, p50 ms", "%.1f"),
-        REST("CPU of all three agents at rest, ms per s", "%.0f"),
-        MEMORY("resident memory of the agent with the services, MiB", "%.0f"),
-        NOTIFICATION("failed check to a blocking query at the other agent, p50 ms", "%.1f"),
-        HTTP_COLD("HTTP lookups per s, cold", "%,.0f"),
-        HTTP("HTTP lookups per s, warm", "%,.0f"),
-        DNS_COLD("DNS queries per s, cold", "%,.0f"),
-        DNS("DNS queries per s, warm", "%,.0f");
+        REGISTRATIONS("registrations with a TTL check, one after the other, per s", 0),
+        REGISTRATION_CPU("CPU of all three agents per registration, ms", 1),
+        EARLY("a registration in the second tenth, p50 ms", 1),
+        LATE("a registration in the last tenth, p50 ms", 1),
+        REST("CPU of all three agents at rest, ms per s", 0),
+        MEMORY("resident memory of the agent with the services, MiB", 0),
+        NOTIFICATION("failed check to a blocking query at the other agent, p50 ms", 1),
+        HTTP_COLD("HTTP lookups per s, cold", 0),
+        HTTP("HTTP lookups per s, warm", 0),
+        DNS_COLD("DNS queries per s, cold", 0),
+        DNS("DNS queries per s, warm", 0);
 
         private final String text;
-        private final String format;
+        private final int decimals;
 
-        Row(String text, String format) {
+        Row(String text, int decimals) {
             this.text = text;
-            this.format = format;
+            this.decimals = decimals;
         }
     }
 
@@ -82,29 +80,19 @@ public final class ConsulBenchmark {
      * @return a table of medians in Markdown
      */
     public String run(Consumer<String> log) throws InterruptedException {
-        String rival = products.size() > 1 ? products.get(1).version() : "Consul";
-        String head = "| | " + products.get(0).version() + " | " + rival + " | Ratio |\n|---|---|---|---|\n";
-        List<List<Map<Row, Double>>> results = List.of(new ArrayList<>(), new ArrayList<>());
+        List<String> versions = new ArrayList<>();
+        for (Product product : products) {
+            versions.add(product.version());
+        }
+        MedianTable table = new MedianTable(versions);
         for (int round = 1; round <= options.rounds(); round++) {
             for (int i = 0; i < products.size(); i++) {
                 log.accept("round " + round + " of " + options.rounds() + ": " + products.get(i));
-                results.get(i).add(measure(products.get(i)));
+                String column = versions.get(i);
+                measure(products.get(i)).forEach((row, value) -> table.add(column, row.text, row.decimals, value));
             }
         }
-        StringBuilder table = new StringBuilder(head);
-        for (Row row : Row.values()) {
-            double ours = median(results.get(0), row);
-            double theirs = median(results.get(1), row);
-            String format = "| %s | " + row.format + " | " + row.format + " | %.2f |\n";
-            table.append(String.format(Locale.ROOT, format, row.text, ours, theirs, ours / theirs));
-        }
-        return table.toString();
-    }
-
-    private static double median(List<Map<Row, Double>> rounds, Row row) {
-        return Figure.median(rounds.stream()
-                .map(round -> round.getOrDefault(row, Double.NaN))
-                .toList());
+        return table.markdown();
     }
 
     private Map<Row, Double> measure(Product product) throws InterruptedException {
@@ -151,7 +139,7 @@ public final class ConsulBenchmark {
         double cpuMs = agents.cpuMs();
         Thread.sleep(2_000L * options.seconds());
         figures.put(Row.REST, (agents.cpuMs() - cpuMs) / (2 * options.seconds()));
-        figures.put(Row.MEMORY, ProcFiles.residentMb(agents.first().process().pid()) * MIB_PER_MB);
+        figures.put(Row.MEMORY, ProcFiles.residentMib(agents.first().process().pid()));
     }
 
     private double notificationMs(Datacenter agents) throws IOException, InterruptedException, ExecutionException {

@@ -1,32 +1,21 @@
 package dev.rollcall.agent.bench.compare;
 
-import dev.rollcall.agent.cli.http.HttpCall;
-import dev.rollcall.agent.cli.http.HttpResult;
-import dev.rollcall.agent.client.Endpoint;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** One server and two client agents of Rollcall or Consul, on the loopback address, with Consul's HTTP API and DNS. */
 final class Datacenter implements AutoCloseable {
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Poll POLL = new Poll(120, 20);
-    private static final HttpCall.Client HTTP = new HttpCall.Client(null, null);
 
     private final Product product;
     private final Path directory;
     private final List<Agent> agents = new ArrayList<>();
-
-    /** @param index of the list, for a blocking query */
-    record Response(String body, String index) {}
 
     /** @param peerPort at which the agents of a product find each other */
     record Agent(ServerProcess process, int httpPort, int dnsPort, int peerPort) {
@@ -38,8 +27,12 @@ final class Datacenter implements AutoCloseable {
             return new InetSocketAddress(InetAddress.getLoopbackAddress(), dnsPort);
         }
 
-        Response get(String path) throws IOException {
-            return request(path, null);
+        HttpApi api() {
+            return new HttpApi("127.0.0.1", httpPort);
+        }
+
+        HttpApi.Response get(String path) throws IOException {
+            return api().get(path);
         }
 
         JsonObject json(String path) throws IOException {
@@ -47,20 +40,7 @@ final class Datacenter implements AutoCloseable {
         }
 
         void put(String path, String body) throws IOException {
-            request(path, body);
-        }
-
-        /** The connections stay open between requests. */
-        private Response request(String path, @Nullable String body) throws IOException {
-            HttpCall call = new HttpCall(HTTP, new Endpoint("127.0.0.1", httpPort, false), path, TIMEOUT);
-            if (body != null) {
-                call.send("PUT", "application/json", body.getBytes(StandardCharsets.UTF_8));
-            }
-            HttpResult result = call.read(Integer.MAX_VALUE);
-            if (!result.ok()) {
-                throw new IOException(path + ": " + result.reason());
-            }
-            return new Response(result.body(), call.header("X-Consul-Index"));
+            api().put(path, body);
         }
 
         /** Repeats a request until its response contains a text. */
@@ -70,12 +50,7 @@ final class Datacenter implements AutoCloseable {
 
         private boolean has(String path, String text) {
             process.requireAlive();
-            try {
-                return get(path).body().contains(text);
-            } catch (IOException notYet) {
-                // The port is not open, or there is no leader.
-                return false;
-            }
+            return api().tryGet(path).orElse("").contains(text);
         }
     }
 

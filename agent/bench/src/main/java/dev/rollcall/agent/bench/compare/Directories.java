@@ -8,9 +8,14 @@ import java.net.URI;
 import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /** Temporary directories for the data and logs of servers, and the location of this program. */
 final class Directories {
+    /** The root of a checkout is so many directories above the jar of this class. */
+    private static final int MAX_LEVELS = 4;
+
     private Directories() {}
 
     /** Creates a directory with a new name. */
@@ -29,6 +34,14 @@ final class Directories {
         } catch (IOException | UncheckedIOException e) {
             throw new CommandException("cannot delete " + directory + ": " + e.getMessage());
         }
+    }
+
+    /** Returns the files with a relative path in the directory of this program's jar and in those above, the nearest first. */
+    static Stream<Path> aboveOwnJar(String path) {
+        return Stream.iterate(ownJar().getParent(), Objects::nonNull, Path::getParent)
+                .limit(MAX_LEVELS)
+                .map(directory -> directory.resolve(path))
+                .filter(Files::isRegularFile);
     }
 
     /** The jar that holds the benchmarks. */

@@ -19,6 +19,8 @@ import picocli.CommandLine.Option;
         footer = {"", "Example: rollcall bench permissions --rounds 5"})
 public final class PermissionBenchmark extends ServersCommand {
     private static final String USER = "web";
+    private static final String RESTRICTED = "With read permission";
+    private static final String OPEN = "Open";
     private static final int INSTANCES = 5;
     private static final int IN_FLIGHT = 64;
     private static final int WARM_UP_ROUNDS = 3;
@@ -53,9 +55,10 @@ public final class PermissionBenchmark extends ServersCommand {
                 agents.first().put("/v1/agent/service/register", body.formatted(USER, i, i));
             }
             agents.second().await(lookup, "127.0.0." + INSTANCES);
-            addLine("| | With read permission | Open | Ratio |\n|---|---|---|---|");
-            addRow("HTTP lookups per s", agents, agent -> http(agent, lookup, seconds));
-            addRow("DNS queries per s", agents, agent -> dns(agent, agents.dnsName(USER), seconds));
+            MedianTable table = new MedianTable(List.of(RESTRICTED, OPEN));
+            addRow(table, "HTTP lookups per s", agents, agent -> http(agent, lookup, seconds));
+            addRow(table, "DNS queries per s", agents, agent -> dns(agent, agents.dnsName(USER), seconds));
+            addTable(table);
         }
     }
 
@@ -63,17 +66,16 @@ public final class PermissionBenchmark extends ServersCommand {
         double perSecond(Datacenter.Agent agent) throws InterruptedException;
     }
 
-    /** Adds the medians of rounds that alternate between the agents. */
-    private void addRow(String text, Datacenter agents, Load load) throws InterruptedException {
-        List<Double> restricted = new ArrayList<>();
-        List<Double> open = new ArrayList<>();
-        for (int round = 0; round < WARM_UP_ROUNDS + rounds; round++) {
-            restricted.add(load.perSecond(agents.second()));
-            open.add(load.perSecond(agents.first()));
+    /** Adds rounds that alternate between the agents. */
+    private void addRow(MedianTable table, String text, Datacenter agents, Load load) throws InterruptedException {
+        for (int round = -WARM_UP_ROUNDS; round < rounds; round++) {
+            double restricted = load.perSecond(agents.second());
+            double open = load.perSecond(agents.first());
+            if (round >= 0) {
+                table.add(RESTRICTED, text, 0, restricted);
+                table.add(OPEN, text, 0, open);
+            }
         }
-        double with = Figure.median(restricted.subList(WARM_UP_ROUNDS, restricted.size()));
-        double without = Figure.median(open.subList(WARM_UP_ROUNDS, open.size()));
-        addLine("| %s | %,.0f | %,.0f | %.2f |", text, with, without, with / without);
     }
 
     private static double http(Datacenter.Agent agent, String lookup, int seconds) throws InterruptedException {

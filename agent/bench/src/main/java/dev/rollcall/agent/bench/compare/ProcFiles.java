@@ -30,6 +30,11 @@ final class ProcFiles {
         return status(pid, "VmRSS:") / KIB_PER_MB;
     }
 
+    /** Resident memory in MiB. */
+    static double residentMib(long pid) {
+        return status(pid, "VmRSS:") / 1024.0;
+    }
+
     /** Resident memory without mapped files, in MiB. */
     static double anonymousMib(long pid) {
         return status(pid, "RssAnon:") / 1024.0;

@@ -37,7 +37,7 @@ record Product(String name, List<String> command) {
         return new Product(ROLLCALL, List.of(executable(launcher, "--rollcall"), "agent"));
     }
 
-    private static String executable(Path program, String option) {
+    static String executable(Path program, String option) {
         if (!Files.isRegularFile(program) || !Files.isExecutable(program)) {
             throw new CommandException(option + ": " + program + " is not an executable file");
         }

@@ -8,10 +8,15 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A server as a child process that can be restarted. It is killed when this process ends. */
 final class ServerProcess implements AutoCloseable {
+    /** The program of this JVM. */
+    static final String JAVA =
+            Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
     private static final int EXIT_TIMEOUT_S = 60;
     private static final int TAIL_CHARS = 2_000;
 
@@ -69,12 +74,37 @@ final class ServerProcess implements AutoCloseable {
 
     /** Sends SIGSTOP: the kernel keeps the connections open and accepts new ones, but the process does not respond. */
     void pause() throws InterruptedException {
-        outputOf("kill", "kill", "-STOP", Long.toString(pid()));
+        signal("STOP");
     }
 
     /** Sends SIGCONT. */
     void resume() throws InterruptedException {
-        outputOf("kill", "kill", "-CONT", Long.toString(pid()));
+        signal("CONT");
+    }
+
+    void signal(String name) throws InterruptedException {
+        outputOf("kill", "kill", "-" + name, Long.toString(pid()));
+    }
+
+    /** Runs a load generator to its end, however long that takes, and returns its output. */
+    static String run(List<String> command, Path directory) throws IOException, InterruptedException {
+        try (ServerProcess generator = new ServerProcess(command, Files.createTempFile(directory, "load-", ".log"))) {
+            generator.start();
+            if (generator.process().waitFor() != 0) {
+                generator.requireAlive();
+            }
+            return generator.output();
+        }
+    }
+
+    /** Returns the last number that the group of a pattern matches in the output of a load generator. */
+    static double number(String output, String pattern) {
+        return Pattern.compile(pattern)
+                .matcher(output)
+                .results()
+                .map(match -> Double.valueOf(match.group(1)))
+                .reduce((earlier, later) -> later)
+                .orElseThrow(() -> new CommandException("no match of " + pattern + " in:\n" + output));
     }
 
     /** Runs a short command and returns its output. {@code expected} names the program in the error. */
@@ -111,9 +141,13 @@ final class ServerProcess implements AutoCloseable {
 
     /** The end of the log. */
     String tail() {
+        String all = output();
+        return all.substring(Math.max(0, all.length() - TAIL_CHARS));
+    }
+
+    String output() {
         try {
-            String all = Files.readString(log, StandardCharsets.ISO_8859_1);
-            return all.substring(Math.max(0, all.length() - TAIL_CHARS));
+            return Files.readString(log, StandardCharsets.ISO_8859_1);
         } catch (IOException e) {
             return "cannot read the log " + log;
         }

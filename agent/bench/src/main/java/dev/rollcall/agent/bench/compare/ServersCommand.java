@@ -21,9 +21,6 @@ abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
     /** Exit code of a process that SIGINT ended. */
     private static final int INTERRUPTED = 130;
 
-    /** The launcher is at most so many directories above the jar of this class. */
-    private static final int MAX_LEVELS = 4;
-
     @Option(
             names = "--rollcall",
             paramLabel = "PATH",
@@ -45,6 +42,11 @@ abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
     /** Checks the options before anything is created. */
     abstract void validate();
 
+    /** Whether it runs in a network of its own, because its servers need fixed ports or addresses, or listen on all interfaces. */
+    boolean isIsolated() {
+        return false;
+    }
+
     /** Measures, and prints the result. */
     abstract void run(Path rollcall, Path directory) throws IOException, InterruptedException;
 
@@ -52,21 +54,28 @@ abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
     public final Integer call() {
         validate();
         Path rollcall = launcher == null ? findLauncher() : launcher;
-        Path directory = Directories.create(parent, "rollcall-bench-");
         Interruption interruption = new Interruption(Thread.currentThread()::interrupt);
         try {
-            run(rollcall, directory);
-            out().print(result);
-            return 0;
+            return isIsolated() && !Isolation.isActive() ? Isolation.restart() : runInNewDirectory(rollcall);
         } catch (IOException e) {
             throw new CommandException("the benchmark has failed: " + e.getMessage());
         } catch (InterruptedException e) {
             return INTERRUPTED;
         } finally {
+            interruption.close();
+        }
+    }
+
+    private int runInNewDirectory(Path rollcall) throws IOException, InterruptedException {
+        Path directory = Directories.create(parent, "rollcall-bench-");
+        try {
+            run(rollcall, directory);
+            out().print(result);
+            return 0;
+        } finally {
             if (!keepLogs) {
                 Directories.delete(directory);
             }
-            interruption.close();
         }
     }
 
@@ -82,16 +91,14 @@ abstract class ServersCommand extends BaseCommand implements Callable<Integer> {
         return line;
     }
 
-    /** Searches the directory of this program's jar and those above. */
+    final void addTable(MedianTable table) {
+        result.append(table.markdown());
+    }
+
     private static Path findLauncher() {
-        Path directory = Directories.ownJar();
-        for (int level = 0; level < MAX_LEVELS && directory.getParent() != null; level++) {
-            directory = directory.getParent();
-            Path script = directory.resolve("rollcall");
-            if (Files.isRegularFile(script) && Files.isExecutable(script)) {
-                return script;
-            }
-        }
-        throw new CommandException("the launcher is not found: name it with --rollcall");
+        return Directories.aboveOwnJar("rollcall")
+                .filter(Files::isExecutable)
+                .findFirst()
+                .orElseThrow(() -> new CommandException("the launcher is not found: name it with --rollcall"));
     }
 }

@@ -72,6 +72,18 @@ class ReportTest {
     }
 
     @Test
+    void ratiosReferToTheLastColumn() {
+        MedianTable table = new MedianTable(List.of("Native", "JVM", "etcd"));
+        List.of(9_000, 1_000, 2_000).forEach(rate -> table.add("Native", "puts", 0, rate));
+        table.add("etcd", "puts", 0, 800);
+        assertEquals("""
+                | What | Native | JVM | etcd | Ratio of Native | Ratio of JVM |
+                |---|---|---|---|---|---|
+                | puts | 2,000 | - | 800 | 2.50 | - |
+                """, table.markdown());
+    }
+
+    @Test
     void failedLoadsShowTheReason() {
         Row row = new Row(1, "put", true, 5, List.of(Goal.absolute(Metric.THROUGHPUT, 5_000)));
         row.add(ROLLCALL, Metric.THROUGHPUT, 1_300);
