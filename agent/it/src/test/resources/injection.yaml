@@ -142,10 +142,10 @@ the network of the node:
   spec: { hostNetwork: true, dnsPolicy: ClusterFirstWithHostNet }
   stored: { /initContainers/0/ports/0/hostPort: 12381, /initContainers/0/ports/1/hostPort: 12379 }
 all annotations:
-  given: { tags: "$(POD_IP), it's \"ü\" \\ $$", meta: "a=b=c, d=", zone: eu-1, weight: "7", warm-up: 90s, ttl: 1m, port: "81", check: "ttl:30s", drain-seconds: "0",
+  given: { tags: "$(POD_IP), it's \"ü\" \\ $$", meta: "a=b=c, d=", zone: eu-1, weight: "70", warm-up: 90s, ttl: 1m, port: "81", check: "ttl:30s", drain-seconds: "0",
     user: u, secret: s, certificates: c, cpu-request: "0.5", cpu-limit: 500m, memory-request: 200M, memory-limit: 1Gi, agent-port: "2381",
     metrics-port: "9000", release: default/registry }
-  env: { ROLLCALL_APP_TAGS: "$(POD_IP), it's \"ü\" \\ $$", ROLLCALL_APP_META: "a=b=c, d=", ROLLCALL_ZONE: eu-1, ROLLCALL_APP_WEIGHT: "7",
+  env: { ROLLCALL_APP_TAGS: "$(POD_IP), it's \"ü\" \\ $$", ROLLCALL_APP_META: "a=b=c, d=", ROLLCALL_ZONE: eu-1, ROLLCALL_APP_WEIGHT: "70",
     ROLLCALL_APP_WARM_UP: 90s, ROLLCALL_APP_TTL: 1m, ROLLCALL_APP_PORT: "81", ROLLCALL_AGENT_USER: u, ROLLCALL_LISTEN_CLIENT_URLS: "http://localhost:2381" }
   stored:
     /initContainers/0/resources: { requests: { cpu: 500m, memory: 200M }, limits: { cpu: 500m, memory: 1Gi } }

@@ -39,7 +39,7 @@ class InjectionIT {
             certificates: certs
             imagePullSecrets: [pull]
             auth: { enabled: true, services: [team-*, orders, team-a-*] }
-            injection: { enabled: auto, environment: { ROLLCALL_APP_TTL: 20s, ROLLCALL_HOST_WHITELIST: a.example, ROLLCALL_NODE_META: "a:\\"'\\\\ #<" } }
+            injection: { enabled: auto, environment: { ROLLCALL_APP_TTL: 20s, ROLLCALL_HOST_WHITELIST: a.example, ROLLCALL_NODE_META: "a:\\"'\\\\# <" } }
             """);
 
     private static ControlPlane kubernetes;
