@@ -174,7 +174,7 @@ final class Discovery {
 
         pool.add(Part.REGISTRATIONS, registry.services().instances()::heapBytes);
         pool.add(Part.CATALOG, () -> catalog.status().bytes());
-        this.history = new History(vertx, store, agentId, mayHoldStore, table.all());
+        this.history = new History(new VertxEventLoop(vertx), store, agentId, mayHoldStore, table.all());
         MemberList members = new MemberList(own, probes);
         LocalNode node = registry.services().node();
         node.configure(configured.node())

@@ -58,7 +58,7 @@ public record AgentRecord(
     public static final int MAX_CONFLICTS = 10;
 
     /** How long an agent that has vanished stays listed. */
-    public static final Duration VANISHED_FOR = Duration.ofHours(1);
+    static final Duration VANISHED_FOR = Duration.ofHours(1);
 
     private static final int MAX_CHARACTERS = 288 << 10;
 
@@ -87,7 +87,7 @@ public record AgentRecord(
     }
 
     /** Returns the record without its uses and its node. */
-    public JsonObject toJson() {
+    JsonObject toJson() {
         JsonObject json = JsonObject.of("id", id, "address", address, "role", role, "zone", zone, "version", version)
                 .put("started", started == null ? null : started.toString())
                 .put("services", new JsonArray(services))
@@ -105,7 +105,7 @@ public record AgentRecord(
     }
 
     /** Returns null if a value is no record. Any client of the store may have written it. */
-    public static @Nullable AgentRecord decode(String value) {
+    static @Nullable AgentRecord decode(String value) {
         if (value.length() > MAX_CHARACTERS) {
             return null;
         }
@@ -142,7 +142,7 @@ public record AgentRecord(
     }
 
     /** Returns the record with other values of what a reader decides, and without its uses and its node. */
-    public AgentRecord shown(String newRole, List<String> readable) {
+    AgentRecord shown(String newRole, List<String> readable) {
         Predicate<String> isReadable = name -> readable.contains(name.substring(0, name.indexOf('/')));
         return new AgentRecord(
                 id,

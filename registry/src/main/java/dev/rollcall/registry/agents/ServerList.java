@@ -34,7 +34,7 @@ public final class ServerList {
     }
 
     /** Returns the members by name; the last known ones if they cannot be read. May complete on any thread. Never fails. */
-    public synchronized Future<List<Server>> get() {
+    synchronized Future<List<Server>> get() {
         List<Server> last = known;
         long ageMs = TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - knownNanos);
         if (last == null || ageMs > USABLE_MS) {

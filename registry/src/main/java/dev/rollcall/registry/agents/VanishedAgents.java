@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class VanishedAgents {
     /** Maximum number of vanished agents of one user that stay listed. */
-    public static final int MAX_VANISHED = 10_000;
+    private static final int MAX_VANISHED = 10_000;
 
     private static final long SWEEP_MS = 60_000;
 

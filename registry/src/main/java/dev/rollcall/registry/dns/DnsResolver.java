@@ -29,7 +29,6 @@ public final class DnsResolver {
 
     private final BiFunction<String, String, Future<Lookup.Found>> services;
 
-    /** Creates a resolver that needs no table of all services. */
     public DnsResolver(DnsZone zone, Lookup lookup, DnsCatalog catalog, int ttlSeconds) {
         this.zone = zone;
         this.lookup = lookup;
@@ -64,12 +63,6 @@ public final class DnsResolver {
                 .map(answer -> answer != null ? answer : DnsAnswer.error(DnsResponseCode.REFUSED, complete, type));
     }
 
-    /** Like {@link #lookUpShort}, but does not wait: the answer is SERVFAIL if a list is not in memory. */
-    public DnsAnswer resolveShort(String name, DnsRecordType type) {
-        Future<DnsAnswer> answer = lookUpShort(name, type);
-        return answer.isComplete() ? answer.result() : DnsAnswer.error(DnsResponseCode.SERVFAIL, name, type);
-    }
-
     /**
      * Resolves a question, as soon as its lists are in memory. Never fails.
      *
@@ -95,12 +88,6 @@ public final class DnsResolver {
         QueryData data = new QueryData(services, lookup.directory(), catalog, version == null ? 0 : version.index());
         int ttl = lookup.freshness() != Freshness.CURRENT ? Math.max(ttlSeconds, STALE_TTL_SECONDS) : ttlSeconds;
         return answer(new DnsZone.Question(data, name, type, ttl, rotation));
-    }
-
-    /** Like {@link #lookUp}, but does not wait: the answer is SERVFAIL if a list is not in memory. */
-    public @Nullable DnsAnswer resolve(String name, DnsRecordType type, boolean complete) {
-        Future<@Nullable DnsAnswer> answer = lookUp(name, type, complete);
-        return answer.isComplete() ? answer.result() : unavailable(name, type);
     }
 
     private Future<@Nullable DnsAnswer> answer(DnsZone.Question question) {

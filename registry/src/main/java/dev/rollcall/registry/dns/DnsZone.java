@@ -52,11 +52,6 @@ public final class DnsZone {
     record Question(QueryData data, String name, DnsRecordType type, int ttlSeconds, int rotation) {}
 
     /** @param domain in lower case, without the final dot */
-    public DnsZone(String domain) {
-        this(domain, DnsBalance.ROUND_ROBIN);
-    }
-
-    /** @param domain in lower case, without the final dot */
     public DnsZone(String domain, DnsBalance balance) {
         this.domain = domain + ".";
         this.serverName = "ns." + this.domain;

@@ -1,7 +1,6 @@
 package dev.rollcall.registry.history;
 
 import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.net.Backoff;
 import dev.rollcall.registry.election.RecorderElection;
 import dev.rollcall.registry.election.RecorderElection.Delay;
@@ -15,7 +14,6 @@ import dev.rollcall.registry.table.TableSnapshot;
 import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -31,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class History {
     /** Maximum number of changes that are not written yet. Above it, the recorder reads them again later. */
-    public static final int MAX_PENDING = 20_000;
+    private static final int MAX_PENDING = 20_000;
 
     /** Names the agent that records. */
     public static final String RECORDER_KEY = RecorderElection.KEY;
@@ -68,11 +66,6 @@ public final class History {
      * @param table tells whether there are instances. Before, nothing is written, so that a cluster without services has
      *     no keys of its own
      */
-    public History(Vertx vertx, KeyValue store, String agent, boolean member, AllServices table) {
-        this(new VertxEventLoop(vertx), store, agent, member, table);
-    }
-
-    /** Uses the given loop, for example that of a simulation. */
     public History(EventLoop loop, KeyValue store, String agent, boolean member, AllServices table) {
         this(loop, store, agent, member ? MEMBER_DELAY : CLIENT_DELAY, LIMITS, () -> revisionWithoutInstances(table));
         this.ready = table.status().ready();

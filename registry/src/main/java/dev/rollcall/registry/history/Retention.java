@@ -75,11 +75,6 @@ final class Retention {
         }
     }
 
-    /** Returns the number of events, without their copies in the timeline. */
-    int events() {
-        return events;
-    }
-
     /** Returns a sequence that is higher than that of all events. */
     long nextSequence() {
         long newestBlock = services.values().stream()

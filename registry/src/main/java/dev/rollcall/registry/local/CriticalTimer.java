@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * restart the instance gets at least {@link #MIN_MS} to become healthy, because its host may have restarted too.
  */
 final class CriticalTimer {
-    static final String PREFIX = "rollcall/critical/";
+    private static final String PREFIX = "rollcall/critical/";
 
     /** Minimum time that an instance gets in each run of the agent, in milliseconds, unless its limit is shorter. */
     static final long MIN_MS = 60_000;

@@ -193,7 +193,7 @@ public record ExternalService(
         JsonObject encoded = JsonReader.parseObject("it", requireSize(pair.value()));
         JsonReader json = new JsonReader(encoded);
         if (!json.has("addressInherited")) {
-            // In 0.2.0, each service at the address of its node moves with it.
+            // Stored form: in 0.2.0, each service at the address of its node moves with it.
             encoded.put("addressInherited", json.text("nodeAddress").equals(json.text("address")));
         }
         ExternalService decoded = new ExternalService(

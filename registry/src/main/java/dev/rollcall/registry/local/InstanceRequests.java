@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InstanceRequests {
     /** Maximum number of requests that wait for an owner. */
-    public static final int MAX_OPEN = 64;
+    private static final int MAX_OPEN = 64;
 
     private static final long CALL_TIMEOUT_MS = 5_000;
     private static final long OWNER_TIMEOUT_MS = 8_000;

@@ -24,9 +24,4 @@ public record LocalServicesOptions(
     public LocalServicesOptions {
         configured = List.copyOf(configured);
     }
-
-    /** Creates options without a file and without commands at runtime. */
-    public static LocalServicesOptions of(List<ServiceDefinition> configured, Duration drainDelay) {
-        return new LocalServicesOptions(configured, drainDelay, null, false);
-    }
 }

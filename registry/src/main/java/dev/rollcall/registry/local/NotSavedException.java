@@ -3,7 +3,7 @@ package dev.rollcall.registry.local;
 import java.nio.file.Path;
 
 /** Says that a change of the local services is in effect, but would be lost when the agent restarts. */
-public final class NotSavedException extends RuntimeException {
+final class NotSavedException extends RuntimeException {
     NotSavedException(Path file, Throwable cause) {
         super(
                 "the change is in effect, but it cannot be saved and is lost if the agent restarts first: " + file

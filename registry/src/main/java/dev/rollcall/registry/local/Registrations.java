@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /** The registrations of this agent, which can change while it runs. Confined to its loop. */
 final class Registrations {
     static final int MAX_SERVICES = 1_000;
-    static final int MAX_CHECKS = 4_000;
+    private static final int MAX_CHECKS = 4_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Registrations.class);
 

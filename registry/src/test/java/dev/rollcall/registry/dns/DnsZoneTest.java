@@ -41,7 +41,7 @@ class DnsZoneTest {
     private final Vertx vertx = Vertx.vertx();
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx);
     private final EndpointTable table = Tables.unprotected(vertx, store);
-    private final DnsZone zone = new DnsZone(DnsZone.DEFAULT_DOMAIN);
+    private final DnsZone zone = new DnsZone(DnsZone.DEFAULT_DOMAIN, DnsBalance.ROUND_ROBIN);
 
     @BeforeEach
     void fill() {
@@ -120,16 +120,19 @@ class DnsZoneTest {
             assertEquals(expected, data(resolve(target, asked)), status.text());
         }
         DnsResolver withoutLists = resolver(zone, Tables.unprotected(vertx, store), 0);
-        assertEquals(expected, data(withoutLists.resolveShort(target, asked)));
+        assertEquals(expected, data(withoutLists.lookUpShort(target, asked).result()));
         EndpointTable empty = Tables.unprotected(vertx, new InMemoryKeyValue(vertx));
         empty.start();
         Await.value(empty.status().ready());
         DnsResolver withoutInstance = resolver(zone, empty, 0);
-        assertEquals(expected, data(withoutInstance.resolveShort(target, asked)));
+        assertEquals(expected, data(withoutInstance.lookUpShort(target, asked).result()));
         for (String above = target; !above.isEmpty(); above = above.substring(above.indexOf('.') + 1)) {
             assertEquals(
                     DnsResponseCode.NOERROR,
-                    withoutInstance.resolveShort(above, DnsRecordType.TXT).code(),
+                    withoutInstance
+                            .lookUpShort(above, DnsRecordType.TXT)
+                            .result()
+                            .code(),
                     above);
         }
     }
@@ -230,7 +233,7 @@ class DnsZoneTest {
 
     @Test
     void supportsOtherDomains() {
-        DnsZone consul = new DnsZone("consul");
+        DnsZone consul = new DnsZone("consul", DnsBalance.ROUND_ROBIN);
         for (String name : List.of(
                 "orders.service.consul.",
                 "orders.service.dc1.consul.",
@@ -252,10 +255,13 @@ class DnsZoneTest {
             // Clients alternate A and AAAA queries, and still have to be distributed over all endpoints.
             assertEquals(
                     first,
-                    resolver.resolveShort("orders", DnsRecordType.A).answer(0).data());
-            resolver.resolveShort("orders", DnsRecordType.AAAA);
+                    resolver.lookUpShort("orders", DnsRecordType.A)
+                            .result()
+                            .answer(0)
+                            .data());
+            resolver.lookUpShort("orders", DnsRecordType.AAAA);
             // A truncated UDP query that is repeated over TCP must not skip an endpoint either.
-            resolver.resolve("orders.service.rollcall.", DnsRecordType.A, false);
+            resolver.lookUp("orders.service.rollcall.", DnsRecordType.A, false);
         }
     }
 
@@ -268,7 +274,9 @@ class DnsZoneTest {
         DnsResolver resolver = resolver(zone, table, 0);
         for (String host : List.of("db", "db3", "db5", "db")) {
             for (DnsRecordType type : List.of(DnsRecordType.A, DnsRecordType.AAAA)) {
-                assertEquals(List.of(host + ".example.com."), data(resolver.resolveShort("named", type)));
+                assertEquals(
+                        List.of(host + ".example.com."),
+                        data(resolver.lookUpShort("named", type).result()));
             }
         }
     }
@@ -359,12 +367,12 @@ class DnsZoneTest {
         for (String name : List.of("orders", "canary.orders", "_orders._tcp")) {
             assertEquals(
                     DnsResponseCode.SERVFAIL,
-                    resolver.resolveShort(name, DnsRecordType.A).code(),
+                    resolver.lookUpShort(name, DnsRecordType.A).result().code(),
                     name);
         }
         assertEquals(
                 DnsResponseCode.NXDOMAIN,
-                resolver.resolveShort("none", DnsRecordType.A).code());
+                resolver.lookUpShort("none", DnsRecordType.A).result().code());
     }
 
     @Test
@@ -407,7 +415,7 @@ class DnsZoneTest {
     }
 
     private DnsAnswer resolve(String name, DnsRecordType type) {
-        return resolver(zone, table, 0).resolveShort(name, type);
+        return resolver(zone, table, 0).lookUpShort(name, type).result();
     }
 
     private void put(String id, String address, Status status, String inZone, String... tags) {
@@ -467,7 +475,8 @@ class DnsZoneTest {
         assertEquals(1, requests.get());
         assertEquals(
                 DnsResponseCode.SERVFAIL,
-                resolver.resolveShort("_canary.service.rollcall.", DnsRecordType.A)
+                resolver.lookUpShort("_canary.service.rollcall.", DnsRecordType.A)
+                        .result()
                         .code());
     }
 

@@ -60,7 +60,7 @@ class ExternalServicesTest {
                         .id("d1")
                         .address("10.0.0.9")
                         .port(5432)
-                        .check(check)
+                        .check(check.build())
                         .build(),
                 "rds",
                 "",
@@ -293,7 +293,7 @@ class ExternalServicesTest {
                 .id(id)
                 .address("10.0.0.8")
                 .port(80)
-                .check(CheckDefinition.tcp("10.0.0.8:80"));
+                .check(CheckDefinition.tcp("10.0.0.8:80").build());
         IntStream.range(0, tags).forEach(tag -> definition.tag("t" + tag));
         return new ExternalService(definition.build(), "rds", "", "");
     }

@@ -39,7 +39,7 @@ class CheckTagsTest {
         cluster = new ManualCluster(directory);
         owner = cluster.start("owner");
         reader = cluster.start("reader");
-        register(db("d1").check(role()));
+        register(db("d1").check(role().build()));
     }
 
     @AfterEach
@@ -56,7 +56,8 @@ class CheckTagsTest {
     }
 
     private static CheckDefinition.Builder role() {
-        return CheckDefinition.http("http://127.0.0.1:8008/primary").tag("primary");
+        return CheckDefinition.of(CheckAction.Http.get("http://127.0.0.1:8008/primary"))
+                .tag("primary");
     }
 
     private void register(ServiceDefinition.Builder service) {
@@ -92,16 +93,18 @@ class CheckTagsTest {
     @Test
     void newOrChangedCheckHasToPassFirst() {
         cluster.tagOutcome = Outcome.INCONCLUSIVE;
-        register(db("d1").check(role().tag("sync")).check(role()));
+        register(db("d1").check(role().tag("sync").build()).check(role().build()));
         assertEquals(PRIMARY, after(Outcome.INCONCLUSIVE));
-        register(db("d1").check(CheckDefinition.tcp("d1:1").tag("primary")));
+        register(db("d1").check(CheckDefinition.tcp("d1:1").tag("primary").build()));
         assertEquals(STANDBY, after(Outcome.INCONCLUSIVE));
     }
 
     @Test
     void allChecksOfATagHaveToPass() {
-        register(db("d1").check(role())
-                .check(CheckDefinition.of(new CheckAction.Ttl(ofSeconds(4))).tag("primary")));
+        register(db("d1").check(role().build())
+                .check(CheckDefinition.of(new CheckAction.Ttl(ofSeconds(4)))
+                        .tag("primary")
+                        .build()));
         assertEquals(STANDBY, after(Outcome.PASS));
         owner.get(agent -> agent.services.checks().report("db", "d1", "service:d1:tag:2", Status.PASSING, ""));
         assertEquals(PRIMARY, after(Outcome.PASS));
@@ -127,7 +130,7 @@ class CheckTagsTest {
         after(Outcome.FAIL);
         cluster.tagOutcome = Outcome.INCONCLUSIVE;
         owner.services.registrar().deregister("db", "d1", "");
-        register(db("d1").check(role()));
+        register(db("d1").check(role().build()));
         cluster.advance(ofSeconds(11));
         cluster.store.down(false);
         cluster.advance(ofSeconds(10));
@@ -172,7 +175,7 @@ class CheckTagsTest {
 
     @Test
     void suspectsLackIt() {
-        register(db("d2").check(role()));
+        register(db("d2").check(role().build()));
         register(db("d3"));
         owner.pause();
         cluster.store.leases().forEach(cluster.store::expire);
@@ -182,8 +185,8 @@ class CheckTagsTest {
     @Test
     void externalInstanceHasItOnlyWhileItIsChecked() {
         owner.get(agent -> agent.services.registrar().deregister("db", "d1", ""));
-        ExternalService service =
-                new ExternalService(db("x").withoutPortCheck().check(role()).build(), "rds", "", "");
+        ExternalService service = new ExternalService(
+                db("x").withoutPortCheck().check(role().build()).build(), "rds", "", "");
         reader.get(agent -> agent.external.register("db", "x", earlier -> service, cluster.writer));
         assertEquals(STANDBY, after(Outcome.PASS));
         owner.checker.start(new KeyValue.Compare("absent", 0));

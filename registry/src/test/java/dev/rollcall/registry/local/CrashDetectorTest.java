@@ -37,7 +37,7 @@ class CrashDetectorTest {
     CrashDetectorTest(@TempDir Path directory) throws IOException {
         cluster = new ManualCluster(directory);
         agent = cluster.start("a");
-        register(web(80).check(HEARTBEAT));
+        register(web(80).check(HEARTBEAT.build()));
         probesFind(Outcome.REFUSED);
     }
 
@@ -88,7 +88,7 @@ class CrashDetectorTest {
         assertTrue(reason().startsWith("the process has ended"), reason());
 
         probesFind(Outcome.PASS);
-        register(web(80).check(HEARTBEAT));
+        register(web(80).check(HEARTBEAT.build()));
         assertEquals(Status.CRITICAL, statusAfter(ofSeconds(3)));
         agent.get(own -> own.services.checks().report("web", "w", "beat", Status.CRITICAL, "warming up"));
         assertTrue(reason().endsWith("warming up"), reason());
@@ -109,7 +109,7 @@ class CrashDetectorTest {
     @Test
     void findsAListenerThatClosesAfterTheConnectionAndRecoversByProbes() {
         probesFind(Outcome.PASS);
-        register(web(80).check(CheckDefinition.tcp("db:1").fall(100)));
+        register(web(80).check(CheckDefinition.tcp("db:1").fall(100).build()));
         connect().run();
         assertEquals(Status.PASSING, statusAfter(ofSeconds(1)));
         probesFind(Outcome.REFUSED);
@@ -120,8 +120,9 @@ class CrashDetectorTest {
 
     @Test
     void restartedProcessIsListedAsFastAsANewOne() {
-        var web = web(80).check(
-                        CheckDefinition.of(CheckAction.parse("http://:80/")).interval(ofSeconds(30)));
+        var web = web(80).check(CheckDefinition.of(CheckAction.parse("http://:80/"))
+                .interval(ofSeconds(30))
+                .build());
         probesFind(Outcome.PASS);
         agent.get(own -> own.services.registrar().deregister("web", "w", ""));
         register(web);
@@ -141,8 +142,9 @@ class CrashDetectorTest {
 
     @Test
     void repeatedRegistrationOfTheSameProcessChangesNothing() {
-        var web = web(80).check(
-                        CheckDefinition.of(CheckAction.parse("http://:80/")).interval(ofSeconds(30)));
+        var web = web(80).check(CheckDefinition.of(CheckAction.parse("http://:80/"))
+                .interval(ofSeconds(30))
+                .build());
         probesFind(Outcome.PASS);
         agent.get(own -> own.services.registrar().deregister("web", "w", ""));
         register(web);
@@ -215,7 +217,7 @@ class CrashDetectorTest {
     @Test
     void refusalOfAnEarlierPortDoesNotCount() {
         connect().run();
-        register(web(81).check(HEARTBEAT));
+        register(web(81).check(HEARTBEAT.build()));
         assertEquals(Status.PASSING, statusAfter(ofSeconds(3)));
     }
 

@@ -173,8 +173,11 @@ class HandoverTest {
     @Test
     void ttlChecksOfInstanceAndNodeGetAWholeTtlAfterThePauseAndASlowStart() throws IOException {
         cluster.recovery = ofSeconds(15);
-        ServiceDefinition app =
-                ServiceDefinition.named("app").id("a").port(81).check(HEARTBEAT).build();
+        ServiceDefinition app = ServiceDefinition.named("app")
+                .id("a")
+                .port(81)
+                .check(HEARTBEAT.build())
+                .build();
         agent.get(own -> own.services.registrar().register(app, false, ""));
         agent.get(own -> own.services.node().addCheck(HEARTBEAT.build()));
         agent.get(own -> own.services

@@ -19,6 +19,7 @@ import dev.rollcall.registry.fixture.Records;
 import dev.rollcall.registry.fixture.Tables;
 import dev.rollcall.registry.fixture.VertxHosts;
 import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -413,8 +414,8 @@ class LocalServicesTest {
                 on -> new Probes(on, new VertxHosts()),
                 new AgentIdentity("n1", 1),
                 Tables.unprotected(vertx, store),
-                LocalServicesOptions.of(
-                        List.of(definition.port(service.actualPort()).build()), DRAIN_DELAY));
+                new LocalServicesOptions(
+                        List.of(definition.port(service.actualPort()).build()), DRAIN_DELAY, null, false));
         registry.start();
         return registry;
     }
@@ -444,7 +445,7 @@ class LocalServicesTest {
                         on -> new Probes(on, new VertxHosts()),
                         new AgentIdentity("n1", 1),
                         Tables.unprotected(vertx, store),
-                        LocalServicesOptions.of(List.of(definition, definition), DRAIN_DELAY)));
+                        new LocalServicesOptions(List.of(definition, definition), DRAIN_DELAY, null, false)));
     }
 
     private Registry startPassing(String agent, long epoch) {
@@ -469,7 +470,7 @@ class LocalServicesTest {
                 on -> new Probes(on, new VertxHosts()),
                 new AgentIdentity(agent, epoch),
                 Tables.unprotected(vertx, store),
-                LocalServicesOptions.of(List.of(definition(ttlSeconds)), DRAIN_DELAY));
+                new LocalServicesOptions(List.of(definition(ttlSeconds)), DRAIN_DELAY, null, false));
         registry.start();
         return registry;
     }
@@ -480,7 +481,7 @@ class LocalServicesTest {
                 .id("orders-1")
                 .port(service.actualPort())
                 .ttl(Duration.ofSeconds(ttlSeconds))
-                .check(CheckDefinition.http(url)
+                .check(CheckDefinition.of(CheckAction.Http.get(url))
                         .interval(Duration.ofMillis(20))
                         .timeout(Duration.ofSeconds(10))
                         .build())

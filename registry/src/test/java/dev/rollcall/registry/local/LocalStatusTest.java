@@ -136,8 +136,8 @@ class LocalStatusTest {
     /** The ids of the instance and of its check derive from the address. */
     @Test
     void configuredServiceKeepsStatusAndMaintenanceAtAnotherAddress() throws IOException {
-        configured =
-                List.of(ServiceDefinition.named("web").port(80).check(ttl()).build());
+        configured = List.of(
+                ServiceDefinition.named("web").port(80).check(ttl().build()).build());
         start();
         services.setHostAddress("10.0.0.1", "");
         report(Status.WARNING, "slow");
@@ -153,7 +153,7 @@ class LocalStatusTest {
     void reportBeforeAddressIsKnownCounts() {
         configured = List.of(ServiceDefinition.named("web")
                 .port(80)
-                .check(ttl().initialStatus(Status.PASSING))
+                .check(ttl().initialStatus(Status.PASSING).build())
                 .build());
         start();
         report(Status.CRITICAL, "");
@@ -185,8 +185,8 @@ class LocalStatusTest {
         start();
         value(services.registrar()
                 .register(
-                        web().check(ttl().initialStatus(Status.PASSING))
-                                .check(tcp().initialStatus(Status.PASSING))
+                        web().check(ttl().initialStatus(Status.PASSING).build())
+                                .check(tcp().initialStatus(Status.PASSING).build())
                                 .build(),
                         false,
                         ""));
@@ -223,7 +223,7 @@ class LocalStatusTest {
     @Test
     void drainAndReportSucceedWithoutWritableDirectory() throws IOException {
         Files.createFile(directory.resolve("run0"));
-        configured = List.of(web().check(ttl()).build());
+        configured = List.of(web().check(ttl().build()).build());
         start();
         report(Status.PASSING, "");
         value(services.modes().drain(null, ""));
@@ -232,7 +232,8 @@ class LocalStatusTest {
 
     @Test
     void drainOfWithdrawnServiceSucceeds() {
-        configured = List.of(web().check(tcp().deregisterAfter(ofMinutes(1))).build());
+        configured =
+                List.of(web().check(tcp().deregisterAfter(ofMinutes(1)).build()).build());
         start();
         clock.advance(ofSeconds(62));
         value(services.modes().drainAndWait(null, ""));
@@ -372,7 +373,7 @@ class LocalStatusTest {
 
     private void register(CheckDefinition.Builder check) {
         start();
-        value(services.registrar().register(web().check(check).build(), false, ""));
+        value(services.registrar().register(web().check(check.build()).build(), false, ""));
     }
 
     private void report(Status status, String output) {

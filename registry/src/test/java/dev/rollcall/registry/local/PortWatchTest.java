@@ -49,7 +49,7 @@ class PortWatchTest {
                 .id("w")
                 .address("10.0.0.9")
                 .port(port)
-                .check(check)
+                .check(check.build())
                 .withoutPortCheck()
                 .build();
     }

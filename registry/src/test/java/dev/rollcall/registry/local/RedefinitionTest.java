@@ -46,7 +46,7 @@ class RedefinitionTest {
 
     private static ServiceDefinition web(String id, CheckDefinition.Builder... checks) {
         ServiceDefinition.Builder web = ServiceDefinition.named("web").id(id).port(80);
-        List.of(checks).forEach(web::check);
+        List.of(checks).forEach(check -> web.check(check.build()));
         return web.build();
     }
 

@@ -31,7 +31,7 @@ class RegistrationHeapTest {
                         .id(id)
                         .address("10.0.0.9")
                         .port(1_000 + i)
-                        .check(CheckDefinition.tcp("10.0.0.9:80"))
+                        .check(CheckDefinition.tcp("10.0.0.9:80").build())
                         .build();
                 if (external) {
                     ExternalService service = new ExternalService(web, "node", "", "");

@@ -47,7 +47,7 @@ class RuntimeServicesTest {
             on -> new Probes(on, new VertxHosts()),
             new AgentIdentity("n1", 1),
             Tables.unprotected(vertx, store),
-            LocalServicesOptions.of(List.of(configured), Duration.ofMinutes(1)));
+            new LocalServicesOptions(List.of(configured), Duration.ofMinutes(1), null, false));
     private final LocalServices services = registry.services();
     private boolean started;
 

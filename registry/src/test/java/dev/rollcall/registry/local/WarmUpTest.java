@@ -153,7 +153,8 @@ class WarmUpTest {
     void ttlThatEndsWhileTheAgentIsStoppedIsNoFailure() throws IOException {
         register(web().check(CheckDefinition.of(new CheckAction.Ttl(ofSeconds(30)))
                 .id("beat")
-                .initialStatus(Status.PASSING)));
+                .initialStatus(Status.PASSING)
+                .build()));
         assertEquals(List.of(10, 30, 50), weights(2));
         assertEquals(50, weightAfterRestartAndReport(ofSeconds(5)));
         assertEquals(10, weightAfterRestartAndReport(ofSeconds(35)), "the service has missed another TTL");

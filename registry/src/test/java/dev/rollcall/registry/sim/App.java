@@ -95,8 +95,10 @@ final class App {
                 .warmUp(warmsUp() ? WARM_UP : Duration.ZERO)
                 .tag(tags().get(0))
                 .attributes(none -> none.withPorts(ports()))
-                .check(check.id(CHECK))
-                .check(CheckDefinition.tcp(address + ":" + port).tag(Routing.TAG))
+                .check(check.id(CHECK).build())
+                .check(CheckDefinition.tcp(address + ":" + port)
+                        .tag(Routing.TAG)
+                        .build())
                 .build();
     }
 

@@ -70,7 +70,7 @@ final class CrowdAgent {
                         CrowdAgent::probes,
                         identity,
                         table,
-                        LocalServicesOptions.of(instances, Duration.ZERO))
+                        new LocalServicesOptions(instances, Duration.ZERO, null, false))
                 .services();
         History history = new History(process, keys, role.name(), member, table.all());
         history.preferMembers(() -> member, () -> Future.succeededFuture(true));

@@ -108,7 +108,7 @@ final class Disasters {
         this.ruled = any(List.of(List.of(), List.of("west"), List.of("west", "north")));
         Failover rule = new Failover(ruled, 1 + random.nextInt(2), Duration.ofSeconds(30), List.of());
         Split split = any(List.of(Split.NONE, new Split(Map.of(CANARY, 0)), new Split(Map.of(CANARY, 10))));
-        String rules = new ServiceRules(split, rule, "", "").encode().encode();
+        String rules = new ServiceRules(split, rule, "", "", 0).encode().encode();
         east.store.keys.put(ServiceRules.key(SERVICE), rules);
         trace.add(rules);
         for (SimulatedSite site : sites.values()) {

@@ -282,7 +282,7 @@ class DisastersTest {
         Failover rule = new Failover(List.of("west"), 1, Duration.ZERO, List.of("canary"));
         east.store.keys.put(
                 RULES,
-                new ServiceRules(new Split(Map.of("canary", 0)), rule, "", "")
+                new ServiceRules(new Split(Map.of("canary", 0)), rule, "", "", 0)
                         .encode()
                         .encode());
         east.set("web", "e1", Status.PASSING, "canary");

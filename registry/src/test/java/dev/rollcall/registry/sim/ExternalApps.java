@@ -87,7 +87,7 @@ final class ExternalApps {
                 .address(target.address)
                 .port(80)
                 .tag(initial.text() + "-" + ++versions)
-                .check(check.id(CHECK).initialStatus(initial))
+                .check(check.id(CHECK).initialStatus(initial).build())
                 .build();
         world.trace(agent + " registers " + target + " with " + definition.tags());
         agent.external.register(

@@ -96,7 +96,7 @@ public final class CertificateAuthority {
      *
      * @throws IOException if the files are invalid or do not belong together
      */
-    public static CertificateAuthority read(byte[] certificate, byte[] key) throws IOException {
+    static CertificateAuthority read(byte[] certificate, byte[] key) throws IOException {
         KeyEntry entry = KeyEntry.of(certificate, key);
         if (entry.chain().get(0).getBasicConstraints() < 0) {
             throw new IOException("the certificate is not that of a certificate authority");
@@ -114,7 +114,7 @@ public final class CertificateAuthority {
     }
 
     /** The certificate and key of this authority. */
-    public Issued pem() {
+    Issued pem() {
         return pem(certificate, key);
     }
 

@@ -247,11 +247,6 @@ public final class TlsCredentials {
                 .orElse(Double.NaN);
     }
 
-    /** Whether accepted connections need a client certificate. */
-    public boolean verifiesClients() {
-        return settings.verification().clients();
-    }
-
     /** Terminates TLS of a new connection, for HTTP/2 and HTTP/1.1. */
     public SslContext serverContext() {
         return required(loaded.serverContext());

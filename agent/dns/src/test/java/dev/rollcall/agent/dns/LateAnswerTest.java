@@ -11,6 +11,7 @@ import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.FreePorts;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.table.EndpointListener;
 import dev.rollcall.registry.table.Lookup;
 import dev.rollcall.registry.table.ServiceView;
@@ -51,7 +52,7 @@ class LateAnswerTest {
 
     @Test
     void sendsDatagramWhoseListArrivesWhileTheSocketIsRead() throws Exception {
-        DnsZone zone = new DnsZone("rollcall");
+        DnsZone zone = new DnsZone("rollcall", DnsBalance.ROUND_ROBIN);
         DnsService service = new DnsService(zone, null, null, new DnsMetrics(new Metrics()));
         service.serve(new DnsResolver(zone, lists, lists, 0), lists::directory, DnsAccess.OPEN);
         ChannelInboundHandlerAdapter arrival = new ChannelInboundHandlerAdapter() {
@@ -128,6 +129,26 @@ class LateAnswerTest {
         @Override
         public Subscription subscribe(String service, EndpointListener listener) {
             return () -> {};
+        }
+
+        @Override
+        public Future<Found> inspect(String service) {
+            return find(service);
+        }
+
+        @Override
+        public Subscription observe(String service, EndpointListener listener) {
+            return subscribe(service, listener);
+        }
+
+        @Override
+        public Lookup site(String name) {
+            return this;
+        }
+
+        @Override
+        public SiteDirectory directory() {
+            return SiteDirectory.of(SiteDirectory.DEFAULT_NAME);
         }
 
         @Override

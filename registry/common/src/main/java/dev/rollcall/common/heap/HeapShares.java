@@ -176,8 +176,8 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
         return heapBytes / 3;
     }
 
-    /** Instances in the endpoint table of a program that embeds the registry. */
-    public long libraryTableBytes() {
+    /** Instances in an endpoint table that was given no limit, such as that of a command. */
+    public long defaultTableBytes() {
         return heapBytes / 4;
     }
 

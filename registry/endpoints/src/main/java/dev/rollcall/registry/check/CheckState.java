@@ -14,7 +14,7 @@ import dev.rollcall.registry.model.Status;
  *
  * @param consecutive consecutive passes while critical, otherwise consecutive failures
  */
-public record CheckState(Status status, int consecutive, int rise, int fall) {
+record CheckState(Status status, int consecutive, int rise, int fall) {
     /** Returns the state before the first probe. */
     public static CheckState initial(int rise, int fall) {
         return new CheckState(Status.STARTING, 0, rise, fall);

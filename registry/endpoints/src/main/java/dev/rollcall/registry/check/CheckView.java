@@ -4,7 +4,6 @@ import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.json.JsonObject;
-import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +21,7 @@ public record CheckView(
         Description description,
         CheckAction.Type type,
         String target,
-        Timing timing,
+
         Status status,
         Instant since,
         String output,
@@ -41,7 +40,4 @@ public record CheckView(
 
     /** Display name, free text and {@link CheckDefinition#tag} of a check. All may be empty. */
     public record Description(String name, String notes, String tag) {}
-
-    /** Time between two probes, and the timeout of a probe. */
-    public record Timing(Duration interval, Duration timeout) {}
 }

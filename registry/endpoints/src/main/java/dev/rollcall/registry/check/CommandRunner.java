@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * Runs the commands of health checks on threads of their own, a limited number at a time; others wait. No process of a command survives its end or its timeout.
  */
 final class CommandRunner {
-    static final int MAX_RUNNING = 8;
+    private static final int MAX_RUNNING = 8;
 
     private static final long POLL_MS = 20;
     private static final int CHUNK = 8_192;

@@ -13,10 +13,7 @@ import io.vertx.core.http.RequestOptions;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Calls {@code grpc.health.v1.Health/Check}. Both messages have a single field, so they are encoded here: gateways embed
- * this module, and a gRPC library would be theirs too.
- */
+/** Calls {@code grpc.health.v1.Health/Check}. Both messages have a single field, so they are encoded here, without a gRPC client. */
 final class GrpcHealthRequest {
     private static final int MAX_RESPONSE = 1_024;
     private static final int FRAME_HEADER = 5;

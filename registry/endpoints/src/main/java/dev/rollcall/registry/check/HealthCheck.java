@@ -413,7 +413,6 @@ final class HealthCheck {
                         PlainText.escape(definition.tag())),
                 definition.type(),
                 PlainText.escape(definition.action().publicTarget()),
-                new CheckView.Timing(definition.interval(), definition.timeout()),
                 status(),
                 since,
                 last == null ? "not checked yet" : last.output(),

@@ -33,34 +33,23 @@ public interface Lookup {
     }
 
     /** Like {@link #find}, for an operator or the agent itself: it does not make this agent a consumer of the service. */
-    default Future<Found> inspect(String service) {
-        return find(service);
-    }
+    Future<Found> inspect(String service);
 
     default Future<Found> inspect(Target target) {
         return site(target.site()).inspect(target.service());
     }
 
     /** Like {@link #subscribe}, with the difference of {@link #inspect}. */
-    default Subscription observe(String service, EndpointListener listener) {
-        return subscribe(service, listener);
-    }
+    Subscription observe(String service, EndpointListener listener);
 
     default Subscription observe(Target target, EndpointListener listener) {
         return site(target.site()).observe(target.service(), listener);
     }
 
-    /**
-     * Returns the lookup of a site, or of all; this one for the empty text. In a table, an unknown site has no instances. An
-     * implementation without sites answers for every name itself.
-     */
-    default Lookup site(String name) {
-        return this;
-    }
+    /** Returns the lookup of a site, or of all; this one for the empty text. An unknown site has no instances. */
+    Lookup site(String name);
 
-    default SiteDirectory directory() {
-        return SiteDirectory.of(SiteDirectory.DEFAULT_NAME);
-    }
+    SiteDirectory directory();
 
     /** Returns the lookup whose age a list of this one has: that of a lost site to which the service fails over, or this one. */
     default Lookup oldestOf(ServiceView view) {

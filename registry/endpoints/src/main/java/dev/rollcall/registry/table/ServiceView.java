@@ -52,7 +52,7 @@ public record ServiceView(
             List<ServiceView> sites,
             List<String> tags,
             @Nullable Target subset) {
-        public static final Reserve NONE = new Reserve(List.of(), List.of(), null);
+        static final Reserve NONE = new Reserve(List.of(), List.of(), null);
 
         private Reserve of(Target target) {
             boolean named = target.tags().stream().allMatch(tag -> tags.contains(tag.toLowerCase(Locale.ROOT)));

@@ -71,7 +71,7 @@ public final class TableSnapshot {
     }
 
     /** Returns the number of services with instances, or of those that are held singly. */
-    public int heldServices() {
+    int heldServices() {
         return whole ? services().size() : views.size() - (views.containsKey(StoredLists.DIRECTORY) ? 1 : 0);
     }
 
@@ -91,7 +91,7 @@ public final class TableSnapshot {
     }
 
     /** Returns a service as the result of a lookup. */
-    public Lookup.Found find(String name) {
+    Lookup.Found find(String name) {
         return new Lookup.Found(service(name), version, isIncomplete(name));
     }
 

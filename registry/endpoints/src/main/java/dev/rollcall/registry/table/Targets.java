@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class Targets {
     /** All APIs share the subsets and their limit. */
     public static final Targets OF_PROCESS =
-            new Targets(Math.max(2 << 20, HeapShares.ofThisProcess().libraryTableBytes() / 8));
+            new Targets(Math.max(2 << 20, HeapShares.ofThisProcess().defaultTableBytes() / 8));
 
     private static final int TARGET_BYTES = 600;
 

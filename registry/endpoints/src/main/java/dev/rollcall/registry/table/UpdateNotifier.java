@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * #COALESCE_MS} are delivered together at the end of that time. Confined to the table's loop.
  */
 final class UpdateNotifier {
-    static final long COALESCE_MS = 50;
+    private static final long COALESCE_MS = 50;
     /** Name of the topic for changes of any service; no service has this name. */
     static final String ALL = Following.Readers.ANY;
 

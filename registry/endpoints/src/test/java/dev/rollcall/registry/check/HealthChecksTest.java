@@ -8,6 +8,7 @@ import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.check.CheckResult.Outcome;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.VertxHosts;
+import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.port.HostLookup;
@@ -80,8 +81,9 @@ class HealthChecksTest {
     @Test
     void failsAfterTimeout() {
         status.set(0);
-        CheckDefinition check =
-                CheckDefinition.http(url()).timeout(Duration.ofMillis(50)).build();
+        CheckDefinition check = CheckDefinition.of(CheckAction.Http.get(url()))
+                .timeout(Duration.ofMillis(50))
+                .build();
         assertEquals(new CheckResult(Outcome.FAIL, "no response within 50 ms"), probe(check));
         Await.until("the connection is closed", () -> open.get() == 0);
     }
@@ -96,7 +98,9 @@ class HealthChecksTest {
         assertEquals(Outcome.REFUSED, probe(CheckDefinition.tcp(target).build()).outcome());
         assertEquals(
                 Outcome.REFUSED,
-                probe(CheckDefinition.http("http://" + target + "/").build()).outcome());
+                probe(CheckDefinition.of(CheckAction.Http.get("http://" + target + "/"))
+                                .build())
+                        .outcome());
     }
 
     @Test
@@ -123,9 +127,10 @@ class HealthChecksTest {
                 HostLookup.ofAll((host, port) -> Future.succeededFuture(List.of(
                         SocketAddress.inetSocketAddress(port, "127.0.0.2"),
                         SocketAddress.inetSocketAddress(port, "127.0.0.1")))));
-        Probe probe = twoAddresses.of(CheckDefinition.http("http://service.example:" + server.actualPort())
-                .timeout(Duration.ofSeconds(10))
-                .build());
+        Probe probe = twoAddresses.of(
+                CheckDefinition.of(CheckAction.Http.get("http://service.example:" + server.actualPort()))
+                        .timeout(Duration.ofSeconds(10))
+                        .build());
         assertEquals("HTTP 200 OK", Await.value(loop.call(probe::run)).output());
     }
 
@@ -141,8 +146,9 @@ class HealthChecksTest {
     /** Blocks the event loop for much longer than the timeout, like a suspended process. */
     @Test
     void stallOfAgentIsNotATimeout() {
-        CheckDefinition check =
-                CheckDefinition.http(url()).timeout(Duration.ofMillis(300)).build();
+        CheckDefinition check = CheckDefinition.of(CheckAction.Http.get(url()))
+                .timeout(Duration.ofMillis(300))
+                .build();
         Future<CheckResult> result = loop.call(() -> {
             Future<CheckResult> started = probes.of(check).run();
             loop.run(() -> LockSupport.parkNanos(Duration.ofMillis(900).toNanos()));
@@ -167,7 +173,7 @@ class HealthChecksTest {
 
     @Test
     void runsOneProbeAtATimeAndReportsChanges() {
-        CheckDefinition check = CheckDefinition.http(url())
+        CheckDefinition check = CheckDefinition.of(CheckAction.Http.get(url()))
                 .interval(SHORT)
                 .timeout(Duration.ofSeconds(10))
                 .fall(2)
@@ -194,7 +200,8 @@ class HealthChecksTest {
     @Test
     void statusIsThatOfWorstCheck() {
         status.set(429);
-        CheckDefinition warns = CheckDefinition.http(url()).interval(SHORT).build();
+        CheckDefinition warns =
+                CheckDefinition.of(CheckAction.Http.get(url())).interval(SHORT).build();
         CheckDefinition refused =
                 CheckDefinition.tcp("127.0.0.1:1").interval(SHORT).build();
         CheckDefinition passes = CheckDefinition.tcp("127.0.0.1:" + server.actualPort())
@@ -226,7 +233,9 @@ class HealthChecksTest {
     }
 
     private CheckResult probe(String url) {
-        return probe(CheckDefinition.http(url).timeout(Duration.ofSeconds(10)).build());
+        return probe(CheckDefinition.of(CheckAction.Http.get(url))
+                .timeout(Duration.ofSeconds(10))
+                .build());
     }
 
     private CheckResult probe(CheckDefinition check) {

@@ -37,12 +37,12 @@ public record CheckDefinition(
         boolean refusedIsCritical,
         int warnAfter,
         String tag) {
-    public static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(2);
-    public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(1);
+    static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(2);
+    static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(1);
     /** Commands take longer to start than a connection. */
-    public static final Duration DEFAULT_COMMAND_TIMEOUT = Duration.ofSeconds(10);
+    static final Duration DEFAULT_COMMAND_TIMEOUT = Duration.ofSeconds(10);
 
-    public static final int DEFAULT_RISE = 2;
+    private static final int DEFAULT_RISE = 2;
     public static final int DEFAULT_FALL = 3;
     public static final Duration MIN_DEREGISTER_AFTER = Duration.ofMinutes(1);
 
@@ -87,11 +87,6 @@ public record CheckDefinition(
     /** Returns a builder with default values. */
     public static Builder of(CheckAction action) {
         return new Builder(action);
-    }
-
-    /** Returns a builder for a GET request, see {@link CheckAction.Http}. */
-    public static Builder http(String url) {
-        return of(CheckAction.Http.get(url));
     }
 
     /** Returns a builder for a TCP check without TLS. */

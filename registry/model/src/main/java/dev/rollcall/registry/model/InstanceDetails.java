@@ -104,9 +104,4 @@ public record InstanceDetails(
         return new InstanceDetails(
                 newReason, checks, attributes, agentAddress, users, override, origin, node, doubt, failure);
     }
-
-    /** Returns the details with another address of the agent; empty for none. */
-    public InstanceDetails withAgentAddress(String host) {
-        return new InstanceDetails(reason, checks, attributes, host, users, override, origin, node, doubt, failure);
-    }
 }

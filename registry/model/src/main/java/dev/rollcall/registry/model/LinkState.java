@@ -12,7 +12,7 @@ import java.util.Locale;
  * @param incomplete the services of which instances are left out at the limit; {@link #ANY} if they are too many to name
  */
 public record LinkState(Phase phase, long sinceMs, String problem, List<String> incomplete) {
-    public static final String ANY = "*";
+    private static final String ANY = "*";
     public static final String NO_IMPORTER =
             "no agent imports the site: that needs a voter, room in the store, and the permissions of rollcall-voter";
 

@@ -129,7 +129,7 @@ final class RecordDecoder extends JsonReader {
         return object("consul");
     }
 
-    /** Reads a field that was unknown to a release, so that a program may have given it another meaning. */
+    /** Stored form: a program may have given a field another meaning before Rollcall defined it, so any other type counts as absent. */
     private RecordDecoder addedObject(String field) {
         return new RecordDecoder(read(field) instanceof JsonObject object ? object : new JsonObject());
     }

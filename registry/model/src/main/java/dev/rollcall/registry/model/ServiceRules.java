@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What operators have decided about the traffic of one service. Its key lies among those of the instances, so it has their
- * permission and arrives through their watch. Later versions add components, so start from {@link #NONE}.
+ * permission and arrives through their watch.
  *
  * @param failover null if the default rule of the site applies
  * @param user the user of the last change; empty without authentication
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *     their traffic; 0 for never
  */
 public record ServiceRules(Split split, @Nullable Failover failover, String user, String problem, int protectBelow) {
-    public static final ServiceRules NONE = new ServiceRules(Split.NONE, null, "", "");
+    public static final ServiceRules NONE = new ServiceRules(Split.NONE, null, "", "", 0);
 
     /** Takes the place of the id in the key. No instance has this id, and it sorts before all of them. */
     public static final String ID = ".rules";
@@ -27,11 +27,6 @@ public record ServiceRules(Split split, @Nullable Failover failover, String user
 
     public ServiceRules {
         Validation.check(protectBelow >= 0 && protectBelow <= 100, "the share is %s %: use 1 to 100", protectBelow);
-    }
-
-    /** Creates rules that keep no failing instances. */
-    public ServiceRules(Split split, @Nullable Failover failover, String user, String problem) {
-        this(split, failover, user, problem, 0);
     }
 
     public static String key(String service) {
@@ -60,7 +55,7 @@ public record ServiceRules(Split split, @Nullable Failover failover, String user
                     "",
                     json.number("protectBelow", 0));
         } catch (InvalidServiceException invalid) {
-            return new ServiceRules(Split.NONE, null, "", String.valueOf(invalid.getMessage()));
+            return new ServiceRules(Split.NONE, null, "", String.valueOf(invalid.getMessage()), 0);
         }
     }
 

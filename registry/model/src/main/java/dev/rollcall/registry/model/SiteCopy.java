@@ -36,7 +36,7 @@ public final class SiteCopy {
     }
 
     /** Parses a host with an optional port, or throws {@link InvalidServiceException}. */
-    public static Authority parseWanAddress(String text) {
+    static Authority parseWanAddress(String text) {
         try {
             Authority address = Authority.parseWan(text);
             boolean reachable = HostPort.problemOf(address.host()).isEmpty();

@@ -152,8 +152,7 @@ class CopiesTest {
                 details,
                 details.withReason(details.reason())
                         .withChecks(details.checks())
-                        .withUsers(details.users())
-                        .withAgentAddress(details.agentAddress()));
+                        .withUsers(details.users()));
         assertEquals(INSTANCE, DRAIN.applyTo(INSTANCE.withStatus(INSTANCE.status())));
         assertEquals(
                 INSTANCE.withDetails(details.withDoubt(Doubt.NONE)),

@@ -83,7 +83,15 @@ class InstanceRecordTest {
 
     @Test
     void addressOfAgentIsOptional() {
-        Instance located = ORDERS_1.withDetails(InstanceDetails.NONE.withAgentAddress("10.0.0.9"));
+        Instance located = ORDERS_1.withDetails(new InstanceDetails(
+                "",
+                List.of(),
+                ServiceAttributes.NONE,
+                "10.0.0.9",
+                InstanceUsers.NONE,
+                InstanceOverride.NONE,
+                InstanceOrigin.AGENT,
+                ""));
         JsonObject record = InstanceRecord.encode(located);
 
         assertEquals("10.0.0.9", record.getJsonObject("agent").getString("address"));
@@ -204,8 +212,8 @@ class InstanceRecordTest {
         List<CheckSummary> checks = IntStream.range(10, 26)
                 .mapToObj(i -> new CheckSummary(text + i, "x".repeat(8_256), "command", Status.CRITICAL))
                 .toList();
-        checks.forEach(
-                check -> service.check(CheckDefinition.tcp("h:1").id(check.id()).name(text + "nn")));
+        checks.forEach(check -> service.check(
+                CheckDefinition.tcp("h:1").id(check.id()).name(text + "nn").build()));
         ServiceDefinition definition = service.build();
         Instance largest = Instance.of(definition, Status.CRITICAL, new AgentIdentity("n1", 1))
                 .withDetails(InstanceDetails.NONE

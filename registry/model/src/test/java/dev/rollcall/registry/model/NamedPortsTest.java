@@ -29,13 +29,11 @@ class NamedPortsTest {
     }
 
     @Test
-    void releasedCheckerCopiesPortsAndFindsNoCheckWithATag() {
-        JsonObject stored = DefinitionJson.encode(ServiceDefinition.named("a")
-                .port("grpc", 9)
-                .check(CheckDefinition.tcp("h:1").tag("primary"))
-                .build());
+    void portsOfADefinitionAreStoredInTheObjectThatACheckerCopies() {
+        JsonObject stored = DefinitionJson.encode(
+                ServiceDefinition.named("a").port("grpc", 9).build());
+
         assertEquals("{grpc=9}", portsOfRecord("'consul':" + stored.getString("consul")));
-        assertEquals(0, stored.getJsonArray("checks").size());
     }
 
     @Test

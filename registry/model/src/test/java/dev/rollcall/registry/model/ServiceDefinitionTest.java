@@ -87,7 +87,8 @@ class ServiceDefinitionTest {
                 .port(8080)
                 .id("orders-1")
                 .address("::1")
-                .check(CheckDefinition.http("http://localhost:8080/health").build())
+                .check(CheckDefinition.of(CheckAction.Http.get("http://localhost:8080/health"))
+                        .build())
                 .build()
                 .at("10.0.0.7");
         assertEquals("orders-1", definition.id());
@@ -153,7 +154,7 @@ class ServiceDefinitionTest {
         ServiceDefinition.Builder service = ServiceDefinition.named("web").port(80);
         for (int i = 0; i < 100; i++) {
             service.tag("traefik.http.routers.r" + i + ".rule=" + "x".repeat(600));
-            service.check(CheckDefinition.tcp("db:" + (i + 1)));
+            service.check(CheckDefinition.tcp("db:" + (i + 1)).build());
         }
         assertEquals(100, service.build().at("h").checks().size());
     }

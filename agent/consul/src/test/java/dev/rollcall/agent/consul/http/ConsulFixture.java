@@ -110,7 +110,7 @@ final class ConsulFixture implements AutoCloseable {
                 on -> new Probes(on, HostResolver.ofChecks(vertx, 8)::resolve),
                 new AgentIdentity("n1", 7),
                 withFaults ? Tables.of(Protection.ON, vertx, store) : Tables.unprotected(vertx, store),
-                LocalServicesOptions.of(configured, Duration.ofMillis(100)));
+                new LocalServicesOptions(configured, Duration.ofMillis(100), null, false));
         if (usedOnly) {
             registry.table().onDemand(new OnDemand(() -> true, true, Set.of(), null));
         }

@@ -32,8 +32,7 @@ public final class LocalViews {
     private static CheckView concealed(CheckView check) {
         CheckView.Description full = check.description();
         CheckView.Description shown = new CheckView.Description(full.name(), "", full.tag());
-        return new CheckView(
-                check.id(), shown, check.type(), "", check.timing(), check.status(), check.since(), "", null);
+        return new CheckView(check.id(), shown, check.type(), "", check.status(), check.since(), "", null);
     }
 
     private static LocalService concealed(LocalService local) {

@@ -67,7 +67,7 @@ class CallerHostTest {
     }
 
     private static ServiceDefinition with(CheckAction action) {
-        return WEB.toBuilder().check(CheckDefinition.of(action)).build();
+        return WEB.toBuilder().check(CheckDefinition.of(action).build()).build();
     }
 
     private static CallerHost at(String address) {

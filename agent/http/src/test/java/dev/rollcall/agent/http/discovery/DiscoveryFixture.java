@@ -15,6 +15,7 @@ import dev.rollcall.agent.keyvalue.EtcdKeyValue;
 import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.Registry;
 import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.dns.DnsBalance;
 import dev.rollcall.registry.dns.DnsCatalog;
 import dev.rollcall.registry.dns.DnsResolver;
 import dev.rollcall.registry.dns.DnsZone;
@@ -108,7 +109,7 @@ final class DiscoveryFixture implements AutoCloseable {
                 on -> new Probes(on, HostResolver.ofChecks(vertx, 1)::resolve),
                 new AgentIdentity("n1", 7),
                 Tables.of(Protection.ON, vertx, store),
-                LocalServicesOptions.of(List.of(payments), Duration.ofMillis(100)));
+                new LocalServicesOptions(List.of(payments), Duration.ofMillis(100), null, false));
         catalog = new Catalog(
                 vertx,
                 registry.table().all(),
@@ -116,7 +117,7 @@ final class DiscoveryFixture implements AutoCloseable {
                 10_000,
                 new VoterClient(vertx, () -> null, null, Catalog.MAX_QUERIES, () -> null));
         DnsResolver dns = new DnsResolver(
-                new DnsZone(DnsZone.DEFAULT_DOMAIN),
+                new DnsZone(DnsZone.DEFAULT_DOMAIN, DnsBalance.ROUND_ROBIN),
                 registry.table(),
                 DnsCatalog.of(registry.table().all()),
                 0);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.api.rpc.MemoryBackend;
 import dev.rollcall.agent.discovery.access.TestGate;
 import dev.rollcall.agent.http.history.HistoryRoutes;
+import dev.rollcall.common.store.VertxEventLoop;
 import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.Records;
@@ -36,7 +37,7 @@ class HistoryRoutesTest {
     private final Vertx vertx = Vertx.vertx();
     private final InMemoryKeyValue store = new InMemoryKeyValue(vertx);
     private final EndpointTable table = Tables.unprotected(vertx, store);
-    private final History history = new History(vertx, store, "n1", true, table.all());
+    private final History history = new History(new VertxEventLoop(vertx), store, "n1", true, table.all());
     private final HttpServer server = vertx.createHttpServer();
     private final HttpClient client = HttpClient.newHttpClient();
 

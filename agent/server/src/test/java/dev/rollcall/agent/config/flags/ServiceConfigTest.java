@@ -52,7 +52,7 @@ class ServiceConfigTest {
         assertEquals(50, service.weight());
         assertEquals(5, service.ttlSeconds());
         assertEquals(
-                List.of(CheckDefinition.http("http://10.0.0.7:8080/ok")
+                List.of(CheckDefinition.of(CheckAction.Http.get("http://10.0.0.7:8080/ok"))
                         .interval(Duration.ofMillis(500))
                         .timeout(Duration.ofMillis(250))
                         .rise(1)
@@ -88,7 +88,10 @@ class ServiceConfigTest {
                 "5432 {sql=5432, api=8008}",
                 expected.port() + " " + expected.attributes().ports());
         assertEquals(
-                List.of(CheckDefinition.http("http://h/p?a=b").tag("primary").build()), expected.checks());
+                List.of(CheckDefinition.of(CheckAction.Http.get("http://h/p?a=b"))
+                        .tag("primary")
+                        .build()),
+                expected.checks());
         assertEquals(
                 expected,
                 only(
@@ -114,7 +117,9 @@ class ServiceConfigTest {
                 "--service a --service-port 1 --check http://h/ --check-status 200,429 --check-fall 5 --check-tag active=http://h/",
                 Map.of());
         assertEquals(
-                CheckDefinition.http("http://h/").tag("active").build(),
+                CheckDefinition.of(CheckAction.Http.get("http://h/"))
+                        .tag("active")
+                        .build(),
                 service.checks().get(1));
     }
 

@@ -14,6 +14,8 @@ import dev.rollcall.agent.config.UnixSocketUrl;
 import dev.rollcall.agent.tls.CertificateAuthority.Use;
 import dev.rollcall.agent.tls.CertificateAuthority.Validity;
 import dev.rollcall.agent.tls.CertificateDirectory;
+import dev.rollcall.agent.tls.TlsCredentials;
+import io.vertx.core.http.ClientAuth;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,9 +57,9 @@ class TlsFlagsTest {
     void readsCertificatesOfBothPorts() throws ConfigException {
         AgentConfig.Tls tls =
                 load(CLIENT + PEER + " --trusted-ca-file DIR/ca.crt").tls();
-        assertTrue(Objects.requireNonNull(tls.clients()).verifiesClients(), "as in etcd, a CA file is enough");
+        assertTrue(verifiesClients(tls.clients()), "as in etcd, a CA file is enough");
         assertFalse(tls.userNames());
-        assertFalse(Objects.requireNonNull(tls.peers()).verifiesClients());
+        assertFalse(verifiesClients(tls.peers()));
         assertTrue(tls.peerAddresses());
         assertEquals(3, tls.all().size());
         assertTrue(load(CLIENT + " --trusted-ca-file DIR/ca.crt --client-cert-auth")
@@ -79,7 +82,7 @@ class TlsFlagsTest {
                         + " default=https://a:2 --self-signed-cert-validity 2")
                 .tls();
         assertTrue(Objects.requireNonNull(tls.clients()).daysUntilExpiry() > 729);
-        assertFalse(Objects.requireNonNull(tls.peers()).verifiesClients());
+        assertFalse(verifiesClients(tls.peers()));
     }
 
     @Test
@@ -116,8 +119,8 @@ class TlsFlagsTest {
         AgentConfig.Tls tls =
                 load("--certs-dir DIR --listen-client-urls https://a:1 --initial-cluster default=https://a:2")
                         .tls();
-        assertTrue(Objects.requireNonNull(tls.clients()).verifiesClients());
-        assertTrue(Objects.requireNonNull(tls.peers()).verifiesClients());
+        assertTrue(verifiesClients(tls.clients()));
+        assertTrue(verifiesClients(tls.peers()));
         assertTrue(tls.userNames());
         assertEquals(
                 List.of(new HttpUrl("localhost", 2379, true)),
@@ -129,7 +132,7 @@ class TlsFlagsTest {
         AgentConfig agent = load("--certs-dir DIR --join https://a:1");
         assertEquals(
                 List.of(new HttpUrl("localhost", 2379, true)), agent.listen().clientUrls());
-        assertTrue(Objects.requireNonNull(agent.tls().clients()).verifiesClients());
+        assertTrue(verifiesClients(agent.tls().clients()));
         assertTrue(Objects.requireNonNull(agent.tls().members()).daysUntilExpiry() > 0, "presents a certificate");
         AgentConfig open = load("--certs-dir DIR --join https://a:1 --listen-client-urls http://localhost:2379");
         assertNull(open.tls().clients());
@@ -214,5 +217,9 @@ class TlsFlagsTest {
                 .line();
         assertTrue(error.contains("'RC4' is not supported: use some of TLS_"), error);
         assertNotNull(load(CLIENT + " --cipher-suites TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305"));
+    }
+
+    private static boolean verifiesClients(@Nullable TlsCredentials port) {
+        return Objects.requireNonNull(port).serverOptions().getClientAuth() == ClientAuth.REQUIRED;
     }
 }

@@ -30,13 +30,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class MassLossProtection {
     /** Services with fewer endpoints are not protected. */
-    static final int MIN_ENDPOINTS = 3;
+    private static final int MIN_ENDPOINTS = 3;
     /** How long an instance can be a suspect. */
     public static final long SUSPECT_MS = 600_000;
     /** Maximum number of losses that are kept; further instances are removed. */
     public static final int MAX_LOSSES = 100_000;
     /** Consecutive failed connection attempts after which a suspect is removed. */
-    static final int MAX_FAILURES = 3;
+    private static final int MAX_FAILURES = 3;
 
     private static final Logger LOG = LoggerFactory.getLogger(MassLossProtection.class);
 
@@ -101,7 +101,7 @@ public final class MassLossProtection {
     }
 
     /** Returns the memory of the lost instances. */
-    public long bytes() {
+    long bytes() {
         return bytes;
     }
 

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 public final class ProbeRound {
     private static final Logger LOG = LoggerFactory.getLogger(ProbeRound.class);
 
-    public static final int MAX_ADDRESSES = 10_000;
+    private static final int MAX_ADDRESSES = 10_000;
 
     /** A probed instance needs about a quarter of this, so that all of them fit into the spare memory of the table. */
     private static final long TABLE_BYTES_PER_ADDRESS = 2_048;

@@ -6,7 +6,7 @@ import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.table.corrections.CorrectedList;
 
 /** Applies {@code ServiceRules.protectBelow}: when too many checks fail at once, their cause is probably one that all instances share. */
-public final class KeptInstances {
+final class KeptInstances {
     private KeptInstances() {}
 
     /**

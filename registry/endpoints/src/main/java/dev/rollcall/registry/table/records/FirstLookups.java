@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 final class FirstLookups {
     /** Lists without instances that may follow each other at once. One more is allowed each second. */
-    static final int MAX_MISSES = 100;
+    private static final int MAX_MISSES = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(FirstLookups.class);
     private static final int MAX_LISTS = 8;

@@ -44,7 +44,7 @@ public final class StoredLists {
     private final Map<String, List<Instance>> byService = new HashMap<>();
 
     private final RecordReader reader = new RecordReader();
-    private volatile long maxBytes = HeapShares.ofThisProcess().libraryTableBytes();
+    private volatile long maxBytes = HeapShares.ofThisProcess().defaultTableBytes();
     private volatile SiteDirectory directory = SiteDirectory.of(SiteDirectory.DEFAULT_NAME);
     private TableSpace space = new TableSpace();
     private TableRules rules = new TableRules(maxBytes, reader);
