@@ -94,7 +94,7 @@ class ManyServicesTest {
     @Test
     void registrationIsOneTransactionAndLeavesTheFile() throws IOException {
         byte[] before = Files.readAllBytes(file());
-        assertEquals(List.of("txn", "watch", "watch"), callsDuring(() -> register(web(MANY))));
+        assertEquals(List.of("txn", "watchKey", "watchKey"), callsDuring(() -> register(web(MANY))));
         assertArrayEquals(before, Files.readAllBytes(file()));
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(journal())));
     }
@@ -432,7 +432,7 @@ class ManyServicesTest {
         });
         assertEquals(
                 2 * WatchStarts.IMMEDIATE,
-                burst.stream().filter("watch"::equals).count());
+                burst.stream().filter("watchKey"::equals).count());
         store.delete(key(last));
         clock.advance(ofSeconds(1));
         assertNotNull(store.get(key(last)));
