@@ -9,6 +9,7 @@ import dev.rollcall.agent.api.http.request.VoterClient;
 import dev.rollcall.agent.discovery.catalog.CatalogStatus.State;
 import dev.rollcall.agent.discovery.catalog.filter.FilterException;
 import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.registry.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.fixture.RetainedHeap;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
@@ -229,7 +230,8 @@ class CatalogTest {
         Catalog created = catalog(IndexLoader::start, DEFAULT_LIMITS);
         ids(created, "zone == us");
         long emptyBytes = created.status().bytes();
-        RetainedHeap heap = new RetainedHeap(created, Vertx.class, Context.class, EndpointTable.class, Instance.class);
+        RetainedHeap heap = new RetainedHeap(
+                created, Vertx.class, Context.class, EndpointTable.class, InMemoryKeyValue.class, Instance.class);
         for (int round = 0; round < 4; round++) {
             for (int i = 0; i < 900; i++) {
                 store.delete(instance("s" + i % 50, "i" + (round - 1) + "-" + i, ""));
