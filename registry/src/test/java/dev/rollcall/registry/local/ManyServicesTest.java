@@ -325,7 +325,8 @@ class ManyServicesTest {
                 .port(1_000 + i)
                 .check(CheckDefinition.of(new CheckAction.Ttl(Duration.ofHours(1)))
                         .id("ttl")
-                        .initialStatus(Status.PASSING));
+                        .initialStatus(Status.PASSING)
+                        .build());
     }
 
     private static String key(int i) {

@@ -340,11 +340,6 @@ public record ServiceDefinition(
             return this;
         }
 
-        /** Builds a check and adds it. */
-        public Builder check(CheckDefinition.Builder check) {
-            return check(check.build());
-        }
-
         /** Disables the TCP check that a service without checks gets, so that it is always passing. */
         public Builder withoutPortCheck() {
             return portCheck(false);
